@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use anyhow::bail;
-use ganglion::api::types::Status;
 use ganglion::units;
 use ganglion_testnet::spec::Role;
 
@@ -185,7 +184,7 @@ fn run_round(
     for at in 0..cluster.nodes.len() {
         let limit = Duration::from_millis(cluster.epoch_ms * 20);
         cluster.wait(at, limit, &format!("epoch {goal} after {name:?}"), |client| {
-            client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= goal)
+            client.status().is_ok_and(|status| status.epoch >= goal)
         })?;
     }
     measured.healed.push(millis(repaired.elapsed()));

@@ -8,15 +8,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use ganglion::api::Client;
-use ganglion::api::types::{Ready, Status};
+use ganglion::api::types::Ready;
 use ganglion::{config, manifest, units};
 use ganglion_base::files;
 use ganglion_testnet::layout::Layout;
 use ganglion_testnet::ports::Ports;
-use ganglion_testnet::setup::{Made, NodeRecord};
+use ganglion_testnet::setup::{self, Made, NodeRecord};
 use ganglion_testnet::spec::{Flags, Role, Spec};
-use ganglion_testnet::{Launched, log_to};
-use ganglion_testnet::{process, setup};
+use ganglion_testnet::{Launched, log_to, process};
 use ganglion_types::Manifest;
 use ganglion_types::extensions::Rules;
 use rustix::process::Signal;
@@ -228,7 +227,7 @@ impl Cluster {
     pub(crate) fn first_epoch(&mut self) -> anyhow::Result<()> {
         for at in 0..self.nodes.len() {
             self.wait(at, Duration::from_secs(120), "the first epoch", |client| {
-                client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= 1)
+                client.status().is_ok_and(|status| status.epoch >= 1)
             })?;
         }
         note("the first epoch is certified everywhere");

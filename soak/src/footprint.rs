@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use ganglion::api::types::Status;
 use ganglion_testnet::spec::Role;
 
 use crate::Options;
@@ -50,12 +49,12 @@ fn measure(
     let at = cluster.all(Role::Validator)[0];
     let limit = Duration::from_secs(120);
     cluster.wait(at, limit, &format!("{peers} peers"), |client| {
-        client.get::<Status>("/v1/status").is_ok_and(|status| status.peers >= peers)
+        client.status().is_ok_and(|status| status.peers >= peers)
     })?;
     // Wait one more epoch for the load from starting the nodes to subside.
-    let settled = cluster.client(at)?.get::<Status>("/v1/status")?.epoch + 1;
+    let settled = cluster.client(at)?.status()?.epoch + 1;
     cluster.wait(at, limit, &format!("epoch {settled}"), |client| {
-        client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= settled)
+        client.status().is_ok_and(|status| status.epoch >= settled)
     })?;
     let pid = cluster.pid(at).context("the node is not running")?;
     note(&format!("{peers} peers, now watched for {} s", watched.as_secs()));
@@ -70,7 +69,7 @@ fn measure(
     let mut times = Vec::new();
     for _ in 0..SCRAPES {
         let asked = Instant::now();
-        bytes = client.get_text("/metrics")?.len();
+        bytes = client.metrics()?.len();
         times.push(millis(asked.elapsed()));
     }
     report.figure(

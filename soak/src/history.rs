@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
-use ganglion::api::about::NodeInfo;
-use ganglion::api::types::{EpochDetail, EpochSummary, Status};
+use ganglion::api::types::EpochSummary;
 use ganglion_testnet::spec::Role;
 use serde_json::Value;
 
@@ -21,8 +20,8 @@ const RETRY_EPOCHS: u64 = 10;
 /// Returns whether a node has pruned an epoch's result, as the default retention allows.
 fn is_pruned(cluster: &Cluster, at: usize, epoch: u64) -> bool {
     let Ok(client) = cluster.client(at) else { return false };
-    client.get::<NodeInfo>("/v1/node").is_ok_and(|node| epoch < node.first_epoch)
-        && client.get::<Status>("/v1/status").is_ok_and(|now| epoch + HISTORY_EPOCHS <= now.epoch)
+    client.node().is_ok_and(|node| epoch < node.first_epoch)
+        && client.status().is_ok_and(|now| epoch + HISTORY_EPOCHS <= now.epoch)
 }
 
 /// The values of an epoch that must be equal on all nodes and never change.
@@ -113,11 +112,7 @@ impl History {
     pub(crate) fn read_payouts(&mut self, cluster: &Cluster, at: usize) -> anyhow::Result<()> {
         let client = cluster.client(at)?;
         let validators = cluster.all(Role::Validator);
-        let first = if self.repaired.contains(&at) {
-            client.get::<NodeInfo>("/v1/node")?.first_epoch.max(1)
-        } else {
-            1
-        };
+        let first = if self.repaired.contains(&at) { client.node()?.first_epoch.max(1) } else { 1 };
         for epoch in first..=self.reported.get(&at).copied().unwrap_or(0) {
             let payee = validators[usize::try_from(epoch)? % validators.len()];
             let hotkey = &cluster.nodes[payee].record.hotkey;
@@ -146,9 +141,7 @@ impl History {
         let mut found = Vec::new();
         // The newest come first, so that the loop can end where the node has pruned its results.
         for epoch in self.epochs.range(..=last.unwrap_or(0)).rev().map(|(epoch, _)| epoch) {
-            let detail = retry(cluster, || {
-                Ok(cluster.client(at)?.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"))?)
-            });
+            let detail = retry(cluster, || Ok(cluster.client(at)?.epoch(*epoch)?));
             match detail {
                 Ok(detail) => found.extend(detail.evidence.iter().map(|offence| {
                     format!(

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use ganglion::api::Client;
-use ganglion::api::types::{Peer, TaskAnswers};
+use ganglion::api::types::TaskAnswers;
 use ganglion_testnet::spec::Role;
 use serde_json::json;
 
@@ -105,7 +105,7 @@ fn await_connection(
     let hotkey = cluster.nodes[miner].record.hotkey.clone();
     let how = if relayed { "through a relay" } else { "directly" };
     cluster.wait(validator, LIMIT, &format!("the miner {how}"), |client| {
-        client.get::<Vec<Peer>>("/v1/peers").is_ok_and(|peers| {
+        client.peers().is_ok_and(|peers| {
             let miner = peers.iter().find(|peer| peer.hotkey == hotkey);
             miner.is_some_and(|miner| miner.connected && miner.relayed == relayed)
         })
@@ -129,7 +129,7 @@ fn check_tasks(
     let mut missing = Vec::new();
     for _ in 0..tasks {
         let call = json!({ "input": { "pixels": PIXELS.to_vec() }, "miners": 2 });
-        let answers: TaskAnswers = client.post("/v1/tasks", &call, None)?;
+        let answers: TaskAnswers = client.post("/v1/tasks", &call)?;
         missing.extend(answers.failures.into_iter().map(|failure| failure.reason));
         for answer in answers.answers {
             latencies.push(millis(Duration::try_from_secs_f64(answer.latency_ms / 1_000.0)?));
@@ -178,7 +178,7 @@ fn check_relay_metrics(cluster: &Cluster, report: &mut Report) -> anyhow::Result
 }
 
 fn figure(client: &Client, series: &str) -> Option<f64> {
-    let page = client.get_text("/metrics").ok()?;
+    let page = client.metrics().ok()?;
     let values = page.lines().filter_map(|line| line.strip_prefix(series)?.strip_prefix(' '));
     values.filter_map(|value| value.trim().parse().ok()).next()
 }

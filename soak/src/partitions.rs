@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion::api::types::Status;
 use ganglion_testnet::spec::Role;
 
 use crate::Options;
@@ -157,7 +156,7 @@ fn run_round(
     for at in 0..cluster.nodes.len() {
         let limit = Duration::from_millis(cluster.epoch_ms * 20);
         cluster.wait(at, limit, &format!("epoch {goal} after the partition"), |client| {
-            client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= goal)
+            client.status().is_ok_and(|status| status.epoch >= goal)
         })?;
     }
     measured.healed.push(millis(healed.elapsed()));
@@ -165,7 +164,7 @@ fn run_round(
 }
 
 fn epoch(cluster: &Cluster, at: usize) -> Option<u64> {
-    Some(cluster.client(at).ok()?.get::<Status>("/v1/status").ok()?.epoch)
+    Some(cluster.client(at).ok()?.status().ok()?.epoch)
 }
 
 fn divide(partition: Partition, minority: &[usize], majority: &[usize]) -> anyhow::Result<()> {

@@ -6,7 +6,6 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use ganglion::api::Client;
-use ganglion::api::types::Status;
 use ganglion_testnet::spec::Role;
 
 use crate::Options;
@@ -35,7 +34,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let mut exits = Vec::new();
     let mut starts = Vec::new();
     let watch = Watch::start(cluster.client(outside)?);
-    let before: Status = cluster.client(outside)?.get("/v1/status")?;
+    let before = cluster.client(outside)?.status()?;
     for round in 0..rounds {
         for at in &validators {
             let (took, status) = cluster.stop(*at)?;
@@ -45,15 +44,15 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
             cluster.start(*at)?;
             cluster.wait_ready(*at, READY)?;
             starts.push(millis(cluster.age(*at)));
-            let top = cluster.client(outside)?.get::<Status>("/v1/status")?.epoch;
+            let top = cluster.client(outside)?.status()?.epoch;
             cluster.wait(*at, READY, &format!("epoch {top}"), |client| {
-                client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= top)
+                client.status().is_ok_and(|status| status.epoch >= top)
             })?;
         }
         history.poll(&cluster);
         note(&format!("{} of {rounds} rounds, epoch {}", round + 1, history.newest()));
     }
-    let after: Status = cluster.client(outside)?.get("/v1/status")?;
+    let after = cluster.client(outside)?.status()?;
     let passed = after.epoch - before.epoch;
     let missed = after.missed - before.missed;
     let gaps = watch.stop();
@@ -89,7 +88,7 @@ impl Watch {
             let mut gaps = Vec::new();
             let mut last = None;
             while !over.load(Ordering::Relaxed) {
-                let seen = client.get::<Status>("/v1/status").map(|status| status.epoch);
+                let seen = client.status().map(|status| status.epoch);
                 match (seen, last) {
                     (Ok(epoch), Some((before, since))) if epoch > before => {
                         gaps.push(millis(Instant::now() - since));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use ganglion::api::types::{EpochDetail, Status, TaskAnswers};
+use ganglion::api::types::TaskAnswers;
 use ganglion_testnet::process;
 use ganglion_testnet::spec::{Flags, Role, Spec};
 use ganglion_types::Rao;
@@ -113,7 +113,7 @@ fn await_epoch(cluster: &mut Cluster, epoch: u64) -> anyhow::Result<()> {
     for next in 1..=epoch {
         for at in 0..cluster.nodes.len() {
             cluster.wait(at, EPOCH * 5, &format!("epoch {next}"), |client| {
-                client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= next)
+                client.status().is_ok_and(|status| status.epoch >= next)
             })?;
         }
     }
@@ -123,7 +123,7 @@ fn await_epoch(cluster: &mut Cluster, epoch: u64) -> anyhow::Result<()> {
 
 /// Returns whether a node has left the gossip mesh of votes.
 fn is_lean(cluster: &Cluster, at: usize) -> bool {
-    let metrics = cluster.client(at).ok().and_then(|client| client.get_text("/metrics").ok());
+    let metrics = cluster.client(at).ok().and_then(|client| client.metrics().ok());
     let empty = "ganglion_p2p_mesh_peers{topic=\"agreement\"} 0";
     metrics.is_some_and(|text| text.lines().any(|line| line == empty))
 }
@@ -140,7 +140,7 @@ fn transfer(cluster: &Cluster, miner: usize) -> anyhow::Result<()> {
 
 fn call_miners(cluster: &Cluster, miner: usize, report: &mut Report) -> anyhow::Result<()> {
     let call = json!({"input": {"pixels": vec![0; 64]}, "miners": CALLED});
-    let answers: TaskAnswers = cluster.client(miner)?.post("/v1/tasks", &call, None)?;
+    let answers: TaskAnswers = cluster.client(miner)?.post("/v1/tasks", &call)?;
     let count = answers.answers.len();
     report.figure("miners called through a miner, answers", format!("{CALLED}, {count}"));
     report.require(count == CALLED, || format!("calls failed: {:?}", answers.failures));
@@ -154,7 +154,7 @@ fn check_cuts(cluster: &Cluster, epochs: u64, report: &mut Report) -> anyhow::Re
     let mut offenders = BTreeSet::new();
     let mut paid = [0; HONEST];
     for epoch in 1..=epochs {
-        let detail: EpochDetail = client.get(&format!("/v1/epochs/{epoch}"))?;
+        let detail = client.epoch(epoch)?;
         let is_transfer = |name: &str, outcome: &str| name == "transfer" && outcome == "done";
         let done = detail.operations.iter().filter(|one| is_transfer(&one.operation, &one.outcome));
         transfers.extend(done.map(|_| epoch));
@@ -198,7 +198,7 @@ fn check_rounds(cluster: &Cluster, epochs: u64, report: &mut Report) -> anyhow::
 fn check_miners(cluster: &Cluster, report: &mut Report) -> anyhow::Result<()> {
     let miners = cluster.all(Role::Miner);
     for at in 0..cluster.nodes.len() {
-        let now: Status = cluster.client(at)?.get("/v1/status")?;
+        let now = cluster.client(at)?.status()?;
         let name = &cluster.nodes[at].record.name;
         report.require(now.missed == 0, || format!("{name} missed an epoch"));
         let is_known = now.presence.as_ref().is_some_and(|all| all.missing.is_empty());

@@ -3,6 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use ganglion::api::ApiError;
+use ganglion::api::own_weights::OwnWeights;
 use ganglion_subtensor::{Endpoint, Node, Options, record_round_trips, reencode_extrinsic};
 use serde_json::{Value, json};
 
@@ -34,7 +35,7 @@ impl Node for EmptyNode {
         }))
     }
 
-    fn set_weights(&self, _: &Value) -> Result<Value, ApiError> {
+    fn set_weights(&self, _: &Value) -> Result<OwnWeights, ApiError> {
         panic!("unsigned weights")
     }
 

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use arbitrary::Unstructured;
+use ganglion::api::dump::Dump;
 use ganglion::api::{Explanation, Ledger, about, history, own_weights, types as api};
 use ganglion::fuzzing::{self, HistoryFile, Local};
 use ganglion::home::Home;
@@ -10,7 +11,6 @@ use ganglion::keys::{KeyPair, Password, Phrase, SecretUri};
 use ganglion::models::digits::{TaskInput, TaskLabel};
 use ganglion::{config, manifest};
 use ganglion_runtime::proofs;
-use ganglion_runtime::proofs::audit::Dump;
 use ganglion_storage::{RoundCut, Watermark};
 use ganglion_testnet::control::{Line, Order};
 use ganglion_testnet::observe::Observation;

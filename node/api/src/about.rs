@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::Access;
+
 /// `GET /v1/subnet`: what the subnet does, under the rules now in force.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = SubnetReport)]
@@ -58,7 +60,8 @@ pub struct SubnetInfo {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct NodeInfo {
     /// `full`, or `public` for a caller of the published explorer.
-    pub access: String,
+    #[schema(value_type = String)]
+    pub access: Access,
     /// Whether the caller may send tasks and chat requests.
     pub playground: bool,
     /// Whether `/v1/anchors` is available.

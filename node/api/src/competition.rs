@@ -8,11 +8,13 @@ use utoipa::ToSchema;
 
 use super::estimate::{Estimate, WinTime};
 use super::heat::{EntryVerdict, Heat};
-pub use super::payout_text::{show_lead, show_percent};
 use super::ranking::Ranking;
 use super::scoreboard::{BestScore, CompetitionTask, EntryScores, ScoreToBeat};
 use super::tracks::TrackRule;
 use super::types::Amount;
+use crate::states::{EntryStatus, Mode};
+
+pub use super::payout_text::{show_lead, show_percent};
 
 /// `GET /v1/competition`: the leader and the challengers after the last certified epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -22,7 +24,8 @@ pub struct Leaderboard {
     /// The epoch's cut id.
     pub cut: String,
     /// `proportional` without the leader rule. With it, `live` if miners answer tasks, or `submissions`.
-    pub mode: String,
+    #[schema(value_type = String)]
+    pub mode: Mode,
     /// Plain-text description of the current payout rule. The wording may change.
     pub rule: Vec<String>,
     /// The table `[payout]` in force; null if the subnet has none.
@@ -321,7 +324,8 @@ pub struct VerdictRow {
     /// The epoch in which the submission won or lost.
     pub decided_at: u64,
     /// `leading`, `replaced` (it won, and was beaten later) or `lost`.
-    pub status: String,
+    #[schema(value_type = String)]
+    pub status: EntryStatus,
     /// The submission's lead when the trial ended.
     pub lead_ppm: i32,
     /// Number of counted epochs in the trial. A submission that is clearly behind loses in fewer

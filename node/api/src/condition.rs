@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::NodeRole;
 use crate::types::Amount;
 
 /// How peers reach a node, and whom it cannot reach.
@@ -25,7 +26,8 @@ pub struct UnreachablePeer {
     /// The participant's uid.
     pub uid: u16,
     /// `validator` or `miner`.
-    pub role: String,
+    #[schema(value_type = String)]
+    pub role: NodeRole,
 }
 
 /// The part of the committee that is online.
@@ -127,4 +129,7 @@ pub enum NoticeLevel {
     Warning,
     /// The node or the subnet is not working.
     Problem,
+    /// A level that only a later release knows. No node reports this value.
+    #[serde(other)]
+    Unknown,
 }

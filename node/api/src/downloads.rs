@@ -3,6 +3,8 @@
 use serde::Serialize;
 use utoipa::ToSchema;
 
+use crate::states::DownloadState;
+
 /// `GET /v1/downloads`: what a visitor can download from this node right now.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Downloads {
@@ -18,7 +20,8 @@ pub struct Downloads {
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct Download {
     /// `ready`, `fetching`, `failed`, `private` or `not_offered`. Other values may be added.
-    pub state: String,
+    #[schema(value_type = String)]
+    pub state: DownloadState,
     /// The archive's address, relative to the explorer's page. Null unless it is ready.
     pub url: Option<String>,
     /// The name under which a browser saves the archive.

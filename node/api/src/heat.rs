@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::ExitCause;
+
 /// A track's running heat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Heat {
@@ -32,7 +34,8 @@ pub struct EntryVerdict {
     /// Why it left its heat: `won`, `outranked` (another entry won), `behind` (it did not beat the
     /// leader by the margin), `unproven` (the last round came first) or `cut` (it ranked too low to
     /// go on). Null for a trial before `rules = 6`. Later releases may add values.
-    pub reason: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub reason: Option<ExitCause>,
     /// Its place when it left its heat.
     pub heat: Option<HeatPlace>,
     /// The first epoch in which the miner may submit again; null if it need not wait.

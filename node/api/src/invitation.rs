@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::Scope;
+
 /// `GET /v1/invitation`: how to join this node's subnet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct InvitationReport {
@@ -14,7 +16,8 @@ pub struct InvitationReport {
     pub addresses: Vec<String>,
     /// The widest network from which one of the addresses can be dialed: `public`, `private` or
     /// `loopback`.
-    pub scope: String,
+    #[schema(value_type = String)]
+    pub scope: Scope,
     /// The checkpoint in the line, as `EPOCH:CUTID`; null while this node serves every epoch.
     pub checkpoint: Option<String>,
 }

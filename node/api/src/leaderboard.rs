@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use ganglion_base::text;
 use ganglion_consensus::ledger::{
-    self, EpochResult, Reign, ResultExtensions, State, TrackResult, TrackState,
+    self, EpochResult, Reign, ResultExtensions, State, Submission, SubmissionStatus, TrackResult,
+    TrackState,
 };
-use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Epoch, PayoutRules, Uid};
 
@@ -23,6 +23,7 @@ use crate::heat::{EntryVerdict, Heat};
 use crate::payout_text::describe_pay;
 use crate::privacy::Privacy;
 use crate::ranks::ranking;
+use crate::states::{EntryStatus, Mode};
 use crate::types::Amount;
 
 /// Display names are truncated to this many characters.
@@ -96,9 +97,9 @@ impl Leaderboard {
             estimates: estimates(state, track),
         };
         let (mode, challengers) = match (rules, extensions.competition) {
-            (None, _) => ("proportional", Vec::new()),
-            (Some(_), None) => ("live", builder.streaks(result, standings)),
-            (Some(_), Some(_)) => ("submissions", builder.trials()),
+            (None, _) => (Mode::Proportional, Vec::new()),
+            (Some(_), None) => (Mode::Live, builder.streaks(result, standings)),
+            (Some(_), Some(_)) => (Mode::Submissions, builder.trials()),
         };
         let (leader, former_leaders) = builder.leaders();
         let within = track.name().map(|_| WITHIN_TRACKS.to_owned());
@@ -110,7 +111,7 @@ impl Leaderboard {
         Self {
             epoch: state.epoch().get(),
             cut: state.head().to_hex(),
-            mode: mode.into(),
+            mode,
             rule: within.into_iter().chain(pay).collect(),
             payout: extensions.payout.map(Into::into),
             competition: extensions.competition.map(|table| CompetitionRule::new(&table, pending)),
@@ -309,7 +310,7 @@ impl RowBuilder<'_> {
                 commitment: submission.commitment.to_hex(),
                 size: submission.size,
                 submitted_at: submission.submitted_at.get(),
-                status: submission.status.name().into(),
+                status: EntryStatus::named(submission.status.name()),
                 lead_ppm: submission.lead,
                 epochs: submission.epochs,
                 second_trial: submission.is_second_trial,

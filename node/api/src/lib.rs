@@ -13,6 +13,8 @@ pub mod competition;
 pub mod condition;
 mod downloads;
 #[cfg(feature = "consensus")]
+pub mod dump;
+#[cfg(feature = "consensus")]
 mod entry_scores;
 pub mod estimate;
 mod explanation;
@@ -58,6 +60,7 @@ pub mod seats;
 pub mod shares;
 mod stages;
 mod statement;
+pub mod states;
 pub mod submissions;
 mod task_params;
 mod token;
@@ -104,7 +107,7 @@ pub use registry::Seen;
 pub use revisions::{HotkeyVoter, LastUpgrade, Revocable};
 pub use score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use statement::{
-    StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
+    StatementPage, StatementPeriod, StatementQuery, StatementRow, StatementTotals, UnsettledEpochs,
 };
 pub use task_params::{params_json, worker_params};
 pub use token::{ApiToken, TokenError};

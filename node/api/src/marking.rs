@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::MarkingState;
+
 /// The headroom below which an operator is warned. The alert rules use the same value.
 const LOW_HEADROOM: f64 = 0.5;
 
@@ -11,7 +13,8 @@ const LOW_HEADROOM: f64 = 0.5;
 pub struct MarkingReport {
     /// `warming_up`, `exempt`, `suspended`, `observed` or `enforced`. The factor multiplies the
     /// dividend only if the status is `enforced`.
-    pub status: String,
+    #[schema(value_type = String)]
+    pub status: MarkingState,
     /// The published factor: `measured_factor` if the status is `observed` or `enforced`, else 1.
     pub factor: u16,
     /// The factor computed from agreement and coverage, regardless of the status.
@@ -46,7 +49,7 @@ impl MarkingReport {
     /// Returns the factor that multiplied the dividend: 1 unless the status is `enforced`.
     #[must_use]
     pub fn applied_factor(&self) -> u16 {
-        if self.status == "enforced" { self.factor } else { u16::MAX }
+        if self.status == MarkingState::Enforced { self.factor } else { u16::MAX }
     }
 
     /// Returns the lower [headroom](MarkingMeasure::headroom) of the two measures; 1 if both are

@@ -4,6 +4,7 @@
 use ganglion_consensus::ledger::{Assessment, MarkingStatus, Measure};
 
 use crate::marking::{MarkingMeasure, MarkingReport, show_fraction};
+use crate::states::MarkingState;
 
 impl From<Measure> for MarkingMeasure {
     fn from(Measure { as_author, as_marker, standard, floor }: Measure) -> Self {
@@ -14,7 +15,7 @@ impl From<Measure> for MarkingMeasure {
 impl From<Assessment> for MarkingReport {
     fn from(assessment: Assessment) -> Self {
         let report = Self {
-            status: assessment.status.name().into(),
+            status: MarkingState::named(assessment.status.name()),
             factor: assessment.factor,
             measured_factor: assessment.measured_factor(),
             completion: assessment.completion,

@@ -4,6 +4,8 @@ use ganglion_types::package::PackageId;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::Confinement;
+
 /// `GET /v1/package`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubnetPackages {
@@ -37,6 +39,9 @@ pub enum PackageState {
     Ready,
     /// Unpacking or installing failed.
     Failed,
+    /// A state that only a later release knows. No node reports this value.
+    #[serde(other)]
+    Unknown,
 }
 
 impl PackageState {
@@ -49,6 +54,7 @@ impl PackageState {
             Self::Preparing => "preparing",
             Self::Ready => "ready",
             Self::Failed => "failed",
+            Self::Unknown => "unknown",
         }
     }
 }
@@ -82,7 +88,8 @@ pub struct PackageStatus {
     /// The required Python version, such as `3.12` or `>=3.11`.
     pub python: Option<String>,
     /// How the package's code runs on this node: `confined`, `partly` or `unconfined`.
-    pub confinement: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub confinement: Option<Confinement>,
 }
 
 impl PackageStatus {

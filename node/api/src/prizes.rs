@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::PrizeState;
+
 /// The prizes that validators referee, and what a new one needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PrizesReport {
@@ -48,7 +50,8 @@ pub struct PrizeRow {
     /// Whether this is the prize to show first. At most one is, and only a committed one.
     pub headline: bool,
     /// `committed`, `withdrawable`, `unconfirmed`, `unfunded` or `ended`. Others may be added.
-    pub state: String,
+    #[schema(value_type = String)]
+    pub state: PrizeState,
     /// That state for people, as in `committed for 23m`.
     pub state_text: String,
     /// Whether this node has checked it, or over half of the stake reports the same figures.
@@ -100,7 +103,8 @@ pub struct PrizePay {
     /// The token's address, with its name or its claim.
     pub token_text: String,
     /// The prize's `state` in `GET /v1/prizes`.
-    pub state: String,
+    #[schema(value_type = String)]
+    pub state: PrizeState,
     /// Whether this node read the prize from the chain.
     pub checked: bool,
     /// Whether it did, or over half of the stake reports it. Otherwise the prize may be invented.

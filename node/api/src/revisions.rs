@@ -6,6 +6,7 @@ use utoipa::ToSchema;
 use super::tracks::ProposedTracks;
 use super::types::Amount;
 use crate::parameter_descriptions::ParameterDescription;
+use crate::states::Authority;
 
 /// `GET /v1/parameters`: the parameters that apply in the next epoch.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
@@ -45,7 +46,8 @@ pub struct ParameterRow {
     pub genesis: String,
     /// The authority that may change the parameter: the `owner` alone, or the `committee`. Always
     /// `committee` under the leader rule.
-    pub class: String,
+    #[schema(value_type = String)]
+    pub class: Authority,
 }
 
 /// `GET /v1/revisions`: pending proposals.
@@ -154,7 +156,8 @@ pub struct RevisionRow {
     /// The requested first epoch; once decided, the epoch in which the revision takes effect.
     pub effective: u64,
     /// The authority that decides the revision: `owner` or `committee`.
-    pub class: String,
+    #[schema(value_type = String)]
+    pub class: Authority,
     /// Epoch at whose end the revision was decided; `null` while it waits for approvals.
     pub decided_at: Option<u64>,
     /// Epoch at whose end the revision lapses if it lacks approvals.

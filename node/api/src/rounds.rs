@@ -3,6 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::states::NodeRole;
+
 /// One round, as this node saw it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 #[schema(as = RoundWithScores)]
@@ -10,7 +12,8 @@ pub struct RoundReport {
     /// The epoch.
     pub epoch: u64,
     /// `miner`, `validator` or `unregistered`.
-    pub role: String,
+    #[schema(value_type = String)]
+    pub role: NodeRole,
     /// Whether the epoch has ended.
     pub finished: bool,
     /// One-line summary.

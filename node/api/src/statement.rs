@@ -111,3 +111,25 @@ impl UnsettledEpochs {
         }
     }
 }
+
+/// Selects a page of a statement.
+#[derive(Clone, Copy, Debug, Default, Deserialize, utoipa::IntoParams)]
+#[serde(deny_unknown_fields)]
+#[into_params(parameter_in = Query)]
+pub struct StatementQuery {
+    /// The start of the period; by default just after genesis.
+    pub from_ms: Option<u64>,
+    /// The end of the period, exclusive; by default just after the last cut.
+    pub to_ms: Option<u64>,
+    /// A prize for the whole period, in billionths.
+    pub pool_rao: Option<u64>,
+    /// The previous page's `next`. It requires `to_ms`.
+    pub page: Option<u64>,
+    /// Counts the whole eras that end in the period, which works at any age. Needs rules 3 or
+    /// later.
+    pub eras: Option<bool>,
+    /// Gives each epoch's prize to the last winner that had been submitted by then. Needs a
+    /// competition under rules 5 with `payout.shares = [1]`, and all results since the period.
+    /// Once the subnet has rules 6, other epochs follow the ledger's pay.
+    pub from_submission: Option<bool>,
+}

@@ -6,21 +6,24 @@
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus, TrackState};
 #[cfg(feature = "consensus")]
 use ganglion_types::Uid;
+
 use ganglion_types::{Digest, Hotkey, Rao};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-#[cfg(feature = "consensus")]
-use super::entry_scores::{Reported, entry_scores};
 use super::estimate::Estimate;
-#[cfg(feature = "consensus")]
-use super::estimate::entries::longest_wait;
 use super::heat::{EntryVerdict, Heat};
-#[cfg(feature = "consensus")]
-use super::privacy::{Privacy, private_epochs, reigns};
 use super::rounds::ScoreReason;
 use super::scoreboard::{EntryScores, MetricValue};
 use super::types::Amount;
+use crate::states::EntryStatus;
+
+#[cfg(feature = "consensus")]
+use super::entry_scores::{Reported, entry_scores};
+#[cfg(feature = "consensus")]
+use super::estimate::entries::longest_wait;
+#[cfg(feature = "consensus")]
+use super::privacy::{Privacy, private_epochs, reigns};
 
 /// `GET /v1/submissions`: the requirements for a new submission.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -57,7 +60,8 @@ pub struct SubmissionDetail {
     /// The epoch in which the submission was recorded.
     pub submitted_at: u64,
     /// `queued`, `on_trial`, `leading`, `replaced` or `lost`.
-    pub status: String,
+    #[schema(value_type = String)]
+    pub status: EntryStatus,
     /// Position in the queue, from 1, counting submissions on trial; null once the submission is
     /// decided. Under `rules = 6` it is only the order of arrival, and `estimate.heat` has the rank.
     pub place: Option<u64>,
@@ -305,7 +309,7 @@ impl SubmissionDetail {
             commitment: row.commitment.to_hex(),
             size: row.size,
             submitted_at: row.submitted_at.get(),
-            status: row.status.name().into(),
+            status: EntryStatus::named(row.status.name()),
             place: ahead.map(|ahead| ahead + 1),
             starts: row.starts.map(|epoch| epoch.get()),
             longest_wait_epochs: wait,

@@ -14,11 +14,14 @@ use crate::competition::{DisplayName, PayoutOutcome};
 use crate::condition::{Connectivity, Notice, Presence, Scoring};
 use crate::lead_risks::{LeadAtRisk, RevisionRisks};
 use crate::outcomes::OwnOutcomes;
+use crate::states::{NodeRole, OpState, Phase, Reach, WorkerStatus};
 use crate::tracks::OwnTrack;
 
 pub use super::accounts::{Account, Delegation, Unbonding, Waiting};
 pub use super::amount::Amount;
-pub use super::anchors::{AnchorEntry, AnchorFound, WitnessSeen};
+pub use super::anchors::{
+    AnchorEntry, AnchorFound, AnchorStatus, DailyCost, FlightSeen, WitnessSeen,
+};
 pub use super::marking::{MarkingMeasure, MarkingReport};
 pub use super::registry::{RegistryPoint, RegistryView};
 pub use super::revisions::{Approver, ChangeRow, InForce, ParameterRow, RevisionRow, Revisions};
@@ -54,14 +57,16 @@ pub struct Status {
     /// This node's libp2p peer id.
     pub peer_id: String,
     /// `validator`, `miner` or `observer` (no uid).
-    pub role: String,
+    #[schema(value_type = String)]
+    pub role: NodeRole,
     /// This node's uid.
     pub uid: Option<u16>,
     /// Listen and relay addresses, including `/p2p/`.
     pub listen: Vec<String>,
     /// Whether others can connect to this node: `unknown`, `public` or `behind_nat`.
     #[serde(default)]
-    pub reach: String,
+    #[schema(value_type = String)]
+    pub reach: Reach,
     /// Last certified epoch; 0 is genesis.
     pub epoch: u64,
     /// Cut id of the last certified epoch.
@@ -69,7 +74,8 @@ pub struct Status {
     /// The epoch being closed.
     pub closing: u64,
     /// `waiting`, `window`, `lists`, `agreement` or `catching_up`.
-    pub phase: String,
+    #[schema(value_type = String)]
+    pub phase: Phase,
     /// Milliseconds until the window closes; 0 once it has.
     pub deadline_in_ms: u64,
     /// Epoch length in milliseconds.
@@ -110,7 +116,8 @@ pub struct Status {
     /// Task type.
     pub task: String,
     /// State of the worker: `none`, `starting`, `ready` or `failing`.
-    pub worker: String,
+    #[schema(value_type = String)]
+    pub worker: WorkerStatus,
     /// The worker's last log line while it is starting, such as a download's progress.
     #[serde(default)]
     pub worker_log: Option<String>,
@@ -200,7 +207,7 @@ impl Status {
     /// Returns whether peers can reach this node neither directly nor through a relay.
     #[must_use]
     pub fn is_hidden(&self) -> bool {
-        self.reach == "behind_nat"
+        self.reach == Reach::BehindNat
             && !self.listen.iter().any(|address| address.contains("/p2p-circuit"))
     }
 }
@@ -215,7 +222,8 @@ pub struct Peer {
     /// Uid, if registered.
     pub uid: Option<u16>,
     /// `validator`, `miner` or `observer`.
-    pub role: String,
+    #[schema(value_type = String)]
+    pub role: NodeRole,
     /// Known addresses.
     pub addresses: Vec<String>,
     /// Whether connected now.
@@ -271,7 +279,8 @@ pub struct MetagraphRow {
     /// Coldkey, SS58.
     pub coldkey: String,
     /// `validator` or `miner`.
-    pub role: String,
+    #[schema(value_type = String)]
+    pub role: NodeRole,
     /// Total stake, including delegations.
     pub stake_rao: Amount,
     /// Stake delegated by others.
@@ -557,7 +566,8 @@ pub struct OpStatus {
     pub id: String,
     /// `pending`, `decided` or `unknown`; with `since` also `absent`: this node does not hold the
     /// operation, and no cut from that epoch on has executed it.
-    pub state: String,
+    #[schema(value_type = String)]
+    pub state: OpState,
     /// Epoch of the cut that includes the operation.
     pub epoch: Option<u64>,
     /// Outcome of the operation.

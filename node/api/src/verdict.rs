@@ -12,6 +12,7 @@ use crate::estimate::{Period, TrialRules};
 use crate::heat::{EntryVerdict, HeatPlace};
 use crate::privacy::reigns;
 use crate::score_text::show_score;
+use crate::states::ExitCause;
 
 impl EntryVerdict {
     /// Returns `None` while `row` is undecided. `holder` is its miner, if it is still its latest entry.
@@ -38,7 +39,7 @@ impl EntryVerdict {
             },
         );
         Some(Self {
-            reason: row.exit.map(|exit| exit.reason.name().into()),
+            reason: row.exit.map(|exit| ExitCause::named(exit.reason.name())),
             heat: row.exit.map(place),
             submit_from,
             text,

@@ -79,14 +79,19 @@ impl ApiError {
     }
 
     pub(super) fn busy(message: impl Into<String>) -> Self {
-        Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
+        Self::unavailable(message).with_retry_after(1)
     }
 
     /// Creates the 503 error of a node that does not host the leader. Retrying does not help.
+    /// Like [`Self::busy`], for a condition that outlasts a client's retries.
+    pub(super) fn unavailable(message: impl Into<String>) -> Self {
+        Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
+    }
+
     pub(super) fn not_hosted() -> Self {
         let message =
             "the miners of a competition are offline, and this node does not host the leader";
-        Self { cause: Some(&Code::LEADER_NOT_HOSTED), ..Self::busy(message) }
+        Self { cause: Some(&Code::LEADER_NOT_HOSTED), ..Self::unavailable(message) }
     }
 
     /// Uses the hint of `cause` instead of the default hint for the status.
@@ -164,9 +169,6 @@ impl IntoResponse for ApiError {
             cure: Some(self.hint.unwrap_or(code.hint()).into()),
         };
         let mut response = (self.status, Json(body)).into_response();
-        if self.status == StatusCode::SERVICE_UNAVAILABLE && self.cause.is_none() {
-            response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
-        }
         if let Some(seconds) = self.retry_after {
             response.headers_mut().insert(header::RETRY_AFTER, seconds.into());
         }

@@ -9,6 +9,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse;
 use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::rounds::RoundProblem;
+use ganglion_api::states::{NodeRole, Phase};
 use ganglion_api::types::{MarkingReport, Ready};
 use ganglion_runtime::WorkerHealth;
 use ganglion_runtime::status::condition::{Condition, missing_text};
@@ -154,7 +155,7 @@ fn reasons_not_ready(
         ));
     }
 
-    if now.phase == "joining" {
+    if now.phase == Phase::Joining {
         reasons.push(
             "joining from a snapshot: see /v1/status for progress. No action is needed".into(),
         );
@@ -164,7 +165,7 @@ fn reasons_not_ready(
             "catching up: epoch {epoch} of {best} is done. No action is needed; if progress \
              stops, see /v1/peers and the log"
         ));
-    } else if now.phase == "catching_up" {
+    } else if now.phase == Phase::CatchingUp {
         reasons.push("catching up with its peers. No action is needed".into());
     }
     if let Some(stranded) = &now.stranded {
@@ -187,7 +188,7 @@ fn reasons_not_ready(
              by hand to see its output, and check the log",
             reason = reason.trim_end().trim_end_matches('.')
         )),
-        WorkerHealth::Starting if now.role() != "observer" => {
+        WorkerHealth::Starting if now.role() != NodeRole::Observer => {
             reasons.push("the worker is starting: loading or training takes a while".into());
         }
         WorkerHealth::None if needs_worker(now) => reasons.push(format!(
@@ -240,8 +241,8 @@ fn missed_warning(now: &Snapshot) -> Option<String> {
 fn needs_worker(now: &Snapshot) -> bool {
     let rules = now.state.hyperparameters().extensions;
     match now.role() {
-        "validator" => !rules.external_weights,
-        "miner" => rules.has_live_rounds(),
+        NodeRole::Validator => !rules.external_weights,
+        NodeRole::Miner => rules.has_live_rounds(),
         _ => false,
     }
 }
@@ -279,7 +280,7 @@ fn not_signing(state: SigningState) -> String {
 
 /// While the node is behind, warnings about the ledger would describe a past state of it.
 fn is_behind(now: &Snapshot) -> bool {
-    now.phase == "joining" || now.behind.is_some() || now.stranded.is_some()
+    now.phase == Phase::Joining || now.behind.is_some() || now.stranded.is_some()
 }
 
 fn ledger_warnings(now: &Snapshot) -> Vec<String> {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use ganglion_api::states::WorkerStatus;
 use ganglion_api::{ApiToken, AskMiners};
 use metrics_exporter_prometheus::PrometheusHandle;
 
@@ -69,13 +70,13 @@ pub enum WorkerHealth {
 }
 
 impl WorkerHealth {
-    /// Returns the word that the API shows.
-    pub const fn name(&self) -> &'static str {
+    /// Returns what the API shows.
+    pub const fn status(&self) -> WorkerStatus {
         match self {
-            Self::None => "none",
-            Self::Starting => "starting",
-            Self::Ready => "ready",
-            Self::Failing { .. } => "failing",
+            Self::None => WorkerStatus::None,
+            Self::Starting => WorkerStatus::Starting,
+            Self::Ready => WorkerStatus::Ready,
+            Self::Failing { .. } => WorkerStatus::Failing,
         }
     }
 }

@@ -14,6 +14,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{Access, FileError};
 use ganglion_base::{OutputFile, text};
 use ganglion_types::Rao;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::exit::Failure;
@@ -69,23 +71,39 @@ fn write(text: &str) -> Result<(), Failure> {
     }
 }
 
-/// Writes one JSON value and a newline.
+/// Writes one JSON value, with sorted keys, and a newline.
 ///
 /// # Errors
 /// See [`print()`].
-pub fn print_json(value: &Value) -> Result<(), Failure> {
-    write(&text::json(&format!("{value:#}\n")))
+pub fn print_json(report: &impl Serialize) -> Result<(), Failure> {
+    write(&text::json(&format!("{:#}\n", to_value(report)?)))
+}
+
+/// A report with the name of its format, such as `ganglion/seats/1`.
+#[derive(Serialize)]
+pub(crate) struct Tagged<T> {
+    schema: &'static str,
+    #[serde(flatten)]
+    report: T,
+}
+
+pub(crate) const fn tagged<T>(schema: &'static str, report: T) -> Tagged<T> {
+    Tagged { schema, report }
+}
+
+pub(crate) fn to_value(report: &impl Serialize) -> Result<Value, Failure> {
+    Ok(serde_json::to_value(report).map_err(anyhow::Error::new)?)
 }
 
 /// Like [`print_json`], for a report with payloads, which a [`Value`] would round and sort.
-pub(crate) fn print_payloads(report: &impl serde::Serialize) -> Result<(), Failure> {
+pub(crate) fn print_payloads(report: &impl Serialize) -> Result<(), Failure> {
     let json = serde_json::to_string_pretty(report).map_err(anyhow::Error::new)?;
     write(&text::json(&(json + "\n")))
 }
 
 /// Writes one JSON value on one line, for commands that print a stream of values.
-pub(crate) fn print_json_line(value: &Value) -> Result<(), Failure> {
-    write(&text::json(&format!("{value}\n")))
+pub(crate) fn print_json_line(report: &impl Serialize) -> Result<(), Failure> {
+    write(&text::json(&format!("{}\n", to_value(report)?)))
 }
 
 /// Writes a line to standard error, ignoring write errors.
@@ -101,9 +119,12 @@ pub(crate) fn note_table(table: &str) {
 
 /// Returns a failure's message without its code and hint, to be quoted in a note.
 pub(crate) fn cause_of(failure: &Failure) -> String {
-    let report = failure.render();
-    let first = report.lines().next().unwrap_or_default();
-    first.split_once("]: ").map_or(first, |(_, message)| message).into()
+    failure
+        .diagnostics()
+        .first()
+        .and_then(|first| first.sentence.lines().next())
+        .unwrap_or_default()
+        .into()
 }
 
 /// Writes an error of the argument parser, which has colours and may quote a URL, to standard error.
@@ -140,12 +161,16 @@ fn keeping_styles(
 }
 
 /// Escapes every string and key of a node's response to one line, for display as text.
-pub(crate) fn escaped(value: Value) -> Value {
+pub(crate) fn escaped<T: Serialize + DeserializeOwned>(response: T) -> Result<T, Failure> {
+    Ok(serde_json::from_value(escape(to_value(&response)?)).map_err(anyhow::Error::new)?)
+}
+
+fn escape(value: Value) -> Value {
     // Recursion is bounded by the JSON parser's own limit.
-    let field = |(key, value): (String, Value)| (text::line(&key).into_owned(), escaped(value));
+    let field = |(key, value): (String, Value)| (text::line(&key).into_owned(), escape(value));
     match value {
         Value::String(string) => text::line(&string).into(),
-        Value::Array(values) => values.into_iter().map(escaped).collect(),
+        Value::Array(values) => values.into_iter().map(escape).collect(),
         Value::Object(fields) => fields.into_iter().map(field).collect(),
         other => other,
     }

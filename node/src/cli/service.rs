@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
+use ganglion_api::states::WorkerStatus;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::pause;
 use ganglion_storage::{DirectoryLock, Holder};
@@ -120,7 +121,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
         // Ignore a cleanup error, so that the original error is reported.
         let _ = service.remove();
     })?;
-    if status.as_ref().is_some_and(|status| status.worker == "failing") {
+    if status.as_ref().is_some_and(|status| status.worker == WorkerStatus::Failing) {
         output::note(service.last_lines().trim_end());
         output::note("Warning: the service runs, but its worker fails. Its log above says why.");
     }
@@ -200,7 +201,7 @@ fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, 
     let key = KeyFile::read(&config.hotkey)?;
     let status = || {
         let address = reachable(crate::http::announced(&config.data_dir)?);
-        let status: Status = Client::new(&address.to_string()).ok()?.get("/v1/status").ok()?;
+        let status: Status = Client::new(&address.to_string()).ok()?.status().ok()?;
         // Another node may have taken the port.
         (status.hotkey == key.address()).then_some(status)
     };
@@ -214,7 +215,7 @@ fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, 
             return Err(Failure::check(Code::SERVICE_MANAGER, message)
                 .with_hint("Correct what its log above says, and repeat this command."));
         }
-        if let Some(status) = status().filter(|status| status.worker != "starting") {
+        if let Some(status) = status().filter(|status| status.worker != WorkerStatus::Starting) {
             return Ok(Some(status));
         }
     }

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use ganglion_api::types::AnchorStatus;
 use ganglion_base::diagnostics::Code;
-use ganglion_runtime::anchors::{AnchorStatus, chains, stored_parked_reason};
+use ganglion_runtime::anchors::{chains, stored_parked_reason};
 use tokio::time::timeout;
 
 use super::machine::RESPONSE_TIMEOUT;
@@ -33,7 +34,7 @@ pub(super) fn check_running(target: &Target, client: &Client, report: &mut Repor
         return;
     }
 
-    match client.get("/v1/anchors") {
+    match client.anchors() {
         Ok(status) => report_status(&status, report),
         Err(error) => report.warning_with_hint(
             Code::ANCHOR_KEY,

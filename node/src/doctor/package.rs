@@ -1,6 +1,7 @@
 //! Checks whether the node runs the subnet's package, and how its code is confined.
 
-use ganglion_api::package::{PackageStatus, SubnetPackages};
+use ganglion_api::package::PackageStatus;
+use ganglion_api::states::Confinement;
 use ganglion_base::diagnostics::Code;
 use ganglion_package::{AllowList, Host, read_test_data};
 use ganglion_types::Manifest;
@@ -28,7 +29,9 @@ pub(crate) fn enforcement_of(package: &PackageStatus, config: &Config) -> Enforc
     let allowed = AllowList::of(config);
     match allowed.enforcement(true) {
         impossible @ Enforcement::None(_) => impossible,
-        possible => allowed.enforcement(package.confinement.as_deref() == Some(possible.name())),
+        possible => {
+            allowed.enforcement(package.confinement == Some(Confinement::named(possible.name())))
+        }
     }
 }
 
@@ -55,12 +58,12 @@ pub(super) fn confinement(Target { config, lock_holder, .. }: &Target, report: &
     }
     let running = || {
         let address = reachable(lock_holder.and(crate::http::announced(&config.data_dir))?);
-        Client::new(&address.to_string()).ok()?.get::<SubnetPackages>("/v1/package").ok()?.current
+        Client::new(&address.to_string()).ok()?.package().ok()?.current
     };
     let message = match running()
         .and_then(|package| Some((enforcement_of(&package, config), package.confinement?)))
     {
-        Some((here, theirs)) if here.name() == theirs => format!("the package runs {here}"),
+        Some((here, theirs)) if here.name() == theirs.name() => format!("the package runs {here}"),
         // The results can differ, because a service runs with another user and other limits.
         Some((_, theirs)) => format!("the running node reports: {theirs}"),
         None if allowed.confines_all() => {

@@ -1,6 +1,7 @@
 //! Checks of a running node, based on the status and readiness that its API reports.
 
 use ganglion_api::condition::{Notice, NoticeLevel};
+use ganglion_api::states::{NodeRole, Reach};
 use ganglion_api::types::Status;
 use ganglion_base::diagnostics::Code;
 use ganglion_p2p::Nat;
@@ -51,7 +52,7 @@ pub(super) fn node(target: &Target, report: &mut Report) -> bool {
 }
 
 fn fetch_status(client: &Client) -> Result<(Status, Ready), ApiError> {
-    Ok((client.get("/v1/status")?, client.readiness()?))
+    Ok((client.status()?, client.readiness()?))
 }
 
 fn check_status(
@@ -100,7 +101,7 @@ fn check_status(
     } else if let Some(reached) = reached_text(now) {
         report.note("reached", format!("how peers reach this node: {reached}"));
     }
-    if now.reach == "behind_nat"
+    if now.reach == Reach::BehindNat
         && target.config.nat == Nat::Auto
         && let Some(address) = target.config.external.first()
     {
@@ -111,7 +112,7 @@ fn check_status(
             "this node cannot connect to {peers}, so only tasks and answers that fit in gossip arrive"
         );
         // Some miners are always offline, which costs a validator nothing.
-        if now.role == "miner" {
+        if now.role == NodeRole::Miner {
             report.warning(Code::PEERS_UNREACHABLE, message);
         } else {
             report.note("peers-unreachable", message);
@@ -143,7 +144,9 @@ fn notice(notice: &Notice, report: &mut Report) {
     let (message, hint) = notice.text.rsplit_once(". ").unwrap_or((&notice.text, code.hint()));
     match notice.level {
         NoticeLevel::Info => report.note("notice", notice.text.as_str()),
-        NoticeLevel::Warning => report.warning_with_hint(code, message, hint),
+        NoticeLevel::Warning | NoticeLevel::Unknown => {
+            report.warning_with_hint(code, message, hint)
+        }
         NoticeLevel::Problem => report.error_with_hint(code, message, hint),
     }
 }

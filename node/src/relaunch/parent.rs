@@ -6,20 +6,19 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_consensus::ledger::{RowKey, State, Table};
 use ganglion_persist::restart;
 use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::{Body, Canonical as _, CutId, Item, Manifest, PeerRecord, Role, limits};
 
 use crate::api::condition::MissingValidator;
-use crate::api::types::{StageRows, Status};
-use crate::api::{Client, Ledger, reachable};
+use crate::api::types::Status;
+use crate::api::{Client, reachable};
 use crate::config::Config;
 use crate::node::NodeError;
 use crate::progress::Progress;
-use crate::stopped;
-use crate::{http, units};
-use ganglion_base::exit::Failure;
+use crate::{http, stopped, units};
 
 /// Epoch lengths without a certified cut after which a subnet counts as halted.
 const HALTED_AFTER: u64 = 3;
@@ -94,8 +93,8 @@ impl Parent {
     }
 
     fn query(client: &Client, manifest: &Arc<Manifest>) -> Result<Self, Failure> {
-        let status: Status = client.get("/v1/status")?;
-        let ledger: Ledger = client.get("/v1/ledger")?;
+        let status = client.status()?;
+        let ledger = client.ledger()?;
         let state = if ledger.epoch == 0 {
             // The stages route has no rows for genesis, so build that state from the manifest.
             State::genesis(manifest.clone()).ok()
@@ -185,10 +184,14 @@ fn read_table(
     table: Table,
     rows: &mut BTreeMap<RowKey, Vec<u8>>,
 ) -> Result<(), Failure> {
-    let mut after = String::new();
+    let mut after = None;
     loop {
-        let path = format!("/v1/epochs/{epoch}/stages/{}?limit=1000{after}", table.name());
-        let page: StageRows = client.typed(client.get_value_within(&path, PAGE_WAIT)?)?;
+        let page = client.within(PAGE_WAIT).stage_rows(
+            epoch,
+            table.name(),
+            after.as_deref(),
+            Some(1_000),
+        )?;
         let before = rows.len();
         for row in &page.rows {
             let decoded = hex::decode(&row.key).ok().zip(hex::decode(&row.value).ok());
@@ -200,7 +203,7 @@ fn read_table(
             return Ok(());
         }
         let Some(last) = page.rows.last() else { return Ok(()) };
-        after = format!("&after={}", last.key);
+        after = Some(last.key.clone());
     }
 }
 

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
 use ganglion_api::ApiError;
-use ganglion_api::own_weights::OwnWeights;
 use ganglion_types::extensions::RECORD_VALUE_BYTES;
 use serde_json::{Value, json};
 
@@ -227,7 +226,6 @@ impl Endpoint {
             Some(400..500) => RpcError::Invalid(with_hint(&error)),
             _ => error.into(),
         })?;
-        let answer: OwnWeights = node::parse("/v1/weights", answer).map_err(RpcError::from)?;
 
         // The node may drop further weights, because it can be an epoch ahead of this endpoint.
         for entry in &answer.dropped {
@@ -298,10 +296,7 @@ impl Endpoint {
 }
 
 /// Repeats an idempotent request while the node is down or busy.
-fn retry(
-    deadline: Instant,
-    request: impl Fn() -> Result<Value, ApiError>,
-) -> Result<Value, ApiError> {
+fn retry<T>(deadline: Instant, request: impl Fn() -> Result<T, ApiError>) -> Result<T, ApiError> {
     loop {
         match request() {
             Err(error) if error.is_transient() && Instant::now() < deadline => {

@@ -1,6 +1,7 @@
 //! The endpoint's interface to its node.
 
 use ganglion_api::ApiError;
+use ganglion_api::own_weights::OwnWeights;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -13,7 +14,7 @@ pub trait Node: std::fmt::Debug + Send + Sync {
     fn get(&self, path: &str) -> Result<Value, ApiError>;
 
     /// Sends `POST /v1/weights` to the node.
-    fn set_weights(&self, body: &Value) -> Result<Value, ApiError>;
+    fn set_weights(&self, body: &Value) -> Result<OwnWeights, ApiError>;
 
     /// Signs and sends a record, without waiting for its certificate. An empty value deletes it.
     fn set_record(&self, name: &str, value: &[u8]) -> Result<(), String>;

@@ -1,5 +1,7 @@
 //! What a node is doing, as the status table shows it.
 
+use ganglion_api::states::{Phase, WorkerStatus};
+
 use crate::observe::{Life, NodeView};
 use crate::problems::NEURON_EXITED;
 
@@ -42,9 +44,13 @@ impl NodeState {
             (Life::Running, None) => Self::Starting,
             (Life::Running, Some(status)) if status.halted.is_some() => Self::Halted,
             (Life::Running, _) if has_exited => Self::NeuronEnded,
-            (Life::Running, Some(status)) if status.worker == "failing" => Self::WorkerFailing,
-            (Life::Running, Some(status)) if status.worker == "starting" => Self::WorkerLoading,
-            (Life::Running, Some(status)) if status.phase == "catching_up" => Self::CatchingUp,
+            (Life::Running, Some(status)) if status.worker == WorkerStatus::Failing => {
+                Self::WorkerFailing
+            }
+            (Life::Running, Some(status)) if status.worker == WorkerStatus::Starting => {
+                Self::WorkerLoading
+            }
+            (Life::Running, Some(status)) if status.phase == Phase::CatchingUp => Self::CatchingUp,
             (Life::Running, Some(_)) => Self::Running,
         }
     }

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use ganglion_api::history::Payouts;
 use ganglion_api::rounds::Rounds;
+use ganglion_api::states::{NodeRole, WorkerStatus};
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Peer, Score, Status,
 };
@@ -127,7 +128,7 @@ impl NodeView {
 
     /// Returns whether the node reports its worker in `state`: `starting`, `ready` or `failing`.
     #[must_use]
-    pub fn worker_is(&self, state: &str) -> bool {
+    pub fn worker_is(&self, state: WorkerStatus) -> bool {
         self.status.as_ref().is_some_and(|status| status.worker == state)
     }
 
@@ -202,7 +203,7 @@ pub struct ValidatorSummary {
 
 impl ValidatorSummary {
     fn of(metagraph: &Metagraph) -> BTreeMap<String, Self> {
-        let validators = metagraph.rows.iter().filter(|row| row.role == "validator");
+        let validators = metagraph.rows.iter().filter(|row| row.role == NodeRole::Validator);
         let summary =
             |row: &MetagraphRow| Self { stake_rao: row.stake_rao, last_update: row.last_update };
         validators.map(|row| (row.hotkey.clone(), summary(row))).collect()
@@ -289,7 +290,7 @@ pub fn ask(question: &Question) -> Reply {
 /// Reads all rounds that a node keeps, blocking.
 pub(crate) fn last_rounds(api: &str, token: Option<ApiToken>) -> Option<Rounds> {
     let client = Client::new(api).ok()?.with_token(token);
-    client.typed(client.get_value_within("/v1/rounds", LAST_ROUNDS_TIMEOUT).ok()?).ok()
+    client.within(LAST_ROUNDS_TIMEOUT).rounds(None).ok()
 }
 
 /// Like [`ask`], with a choice of the optional parts.
@@ -297,18 +298,17 @@ pub(crate) fn poll(question: &Question, extras: Extras, token: Option<ApiToken>)
     let mut reply = Reply::empty(question);
     let Ok(client) = Client::new(&question.api) else { return reply };
     let client = client.with_token(token);
-    let Ok(status) = client.get::<Status>("/v1/status") else { return reply };
+    let Ok(status) = client.status() else { return reply };
     let notices = status.notices.clone();
     reply.notices = notices.into_iter().map(|notice| notice.code).collect();
     if status.epoch >= question.from {
-        let page = format!("/v1/epochs?from={}&limit={PAGE}", question.from);
-        reply.held = client.get(&page).unwrap_or_default();
+        reply.held = client.epochs(Some(question.from), Some(PAGE)).unwrap_or_default();
     }
     // Fetch only a few epochs per poll, so that a node with a backlog does not delay the next poll
     // of the others.
     for epoch in (question.detail_from..=status.epoch).take(4) {
-        let Ok(detail) = client.get(&format!("/v1/epochs/{epoch}")) else { break };
-        let Ok(payouts) = client.get::<Payouts>(&format!("/v1/epochs/{epoch}/payouts")) else {
+        let Ok(detail) = client.epoch(epoch) else { break };
+        let Ok(payouts) = client.epoch_payouts(epoch) else {
             break;
         };
         reply.details.push(detail);
@@ -320,19 +320,19 @@ pub(crate) fn poll(question: &Question, extras: Extras, token: Option<ApiToken>)
     }
     // Every node has the same metagraph, so the first to report an epoch suffices.
     if !reply.details.is_empty() || (question.validator && !reply.held.is_empty()) {
-        reply.metagraph = client.get("/v1/metagraph").ok();
+        reply.metagraph = client.metagraph().ok();
     }
     if extras.peers && question.validator && !reply.held.is_empty() {
-        reply.peers = client.get("/v1/peers").unwrap_or_default();
+        reply.peers = client.peers().unwrap_or_default();
     }
     if extras.usage && !reply.held.is_empty() {
         reply.usage = usage::ask(&client);
     }
-    if !reply.held.is_empty() || status.worker == "failing" {
+    if !reply.held.is_empty() || status.worker == WorkerStatus::Failing {
         // Fetch the new epochs' rounds, the current round, and one that may have been unfinished at
         // the last poll.
         let limit = reply.held.len().min(ROUNDS_MAX - 2) + 2;
-        reply.rounds = client.get(&format!("/v1/rounds?limit={limit}")).ok();
+        reply.rounds = client.rounds(Some(limit as u32)).ok();
         match reply.rounds.as_ref().map(|all| all.rounds.get(ROUNDS_MAX - 1)) {
             // The epochs stay unread, so that the next poll asks for their rounds again.
             None => reply.held.clear(),
@@ -341,7 +341,7 @@ pub(crate) fn poll(question: &Question, extras: Extras, token: Option<ApiToken>)
         }
     }
     if question.validator {
-        reply.scores = client.get("/v1/scores").ok();
+        reply.scores = client.scores().ok();
     }
     reply.status = Some(status);
     reply

@@ -26,10 +26,10 @@ pub(crate) fn ask(seen: &Observation) -> Option<Vec<TrackRanking>> {
     let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
     let client =
         Client::new(&running.min_by_key(|node| Reverse(node.certified()))?.record.api()).ok()?;
-    let first: Leaderboard = client.get("/v1/competition").ok()?;
+    let first = client.competition(None).ok()?;
 
     let others = first.tracks.iter().skip(1);
-    let others = others.map(|name| client.get(&format!("/v1/competition?track={name}")).ok());
+    let others = others.map(|name| client.competition(Some(name)).ok());
     let others: Vec<Leaderboard> = others.collect::<Option<_>>()?;
     let all = std::iter::once(first).chain(others).map(|board| {
         Some(TrackRanking { track: board.track.map(|track| track.name), ranking: board.ranking? })

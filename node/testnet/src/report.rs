@@ -258,7 +258,7 @@ impl Report {
                 paid_rao: Amount(seen.paid(&row.hotkey, wanted)),
                 scored: seen.scored(&row.hotkey),
                 factor: row.marking.as_ref().map(|marking| marking.factor),
-                marking_status: row.marking.as_ref().map(|marking| marking.status.clone()),
+                marking_status: row.marking.as_ref().map(|marking| marking.status.to_string()),
             }
         });
 

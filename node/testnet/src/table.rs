@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_api::OutcomeKind;
+use ganglion_api::states::{MarkingState, Phase, WorkerStatus};
 use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 use ganglion_base::text::counted;
 
@@ -139,7 +140,7 @@ fn render_rows(
 /// Renders the last log line of the first few workers that are still loading.
 #[must_use]
 pub fn loading(seen: &Observation) -> String {
-    let loading = seen.nodes.iter().filter(|node| node.worker_is("starting"));
+    let loading = seen.nodes.iter().filter(|node| node.worker_is(WorkerStatus::Starting));
     let line =
         |node: &NodeView| Some(format!("{}: loading: {}\n", node.record.name, node.worker_log()?));
     loading.filter_map(line).take(LOADING_LINES_MAX).collect()
@@ -179,7 +180,7 @@ fn validator_statuses(seen: &Observation) -> impl Iterator<Item = &Status> {
 /// Returns whether the validators run without a scorer, as they do with external weights.
 fn has_no_workers(seen: &Observation) -> bool {
     let mut statuses = validator_statuses(seen).peekable();
-    statuses.peek().is_some() && statuses.all(|status| status.worker == "none")
+    statuses.peek().is_some() && statuses.all(|status| status.worker == WorkerStatus::None)
 }
 
 fn status_line(seen: &Observation, now_ms: u64) -> String {
@@ -198,10 +199,10 @@ fn status_line(seen: &Observation, now_ms: u64) -> String {
         ms => format!("  closes in {} s", ms.div_ceil(1_000)),
     };
     let round = match status.round {
-        Some(round) if status.phase == "agreement" => format!(" (round {round})"),
+        Some(round) if status.phase == Phase::Agreement => format!(" (round {round})"),
         _ => String::new(),
     };
-    let phase = status.phase.replace('_', " ");
+    let phase = status.phase.name().replace('_', " ");
     format!(
         "subnet {subnet}  epoch {} certified, closing {}  phase {phase}{round}{deadline}\n",
         seen.newest(),
@@ -218,7 +219,7 @@ fn ready(seen: &Observation) -> String {
     }
     let has_worker = |node: &&NodeView| node.record.has_worker();
     let workers = seen.nodes.iter().filter(has_worker);
-    let is_ready = |node: &&NodeView| node.worker_is("ready");
+    let is_ready = |node: &&NodeView| node.worker_is(WorkerStatus::Ready);
     let ready = workers.clone().filter(is_ready).count();
     let of = workers.count();
     format!("{up}/{all} nodes respond, {ready}/{of} workers are ready")
@@ -441,7 +442,7 @@ pub(super) mod tests {
         use ganglion_api::types::{MarkingMeasure, MarkingReport};
         let unknown = MarkingMeasure { as_author: None, as_marker: None, standard: 0, floor: 0 };
         MarkingReport {
-            status: "enforced".into(),
+            status: MarkingState::Enforced,
             factor,
             measured_factor: factor,
             completion: u16::MAX,
@@ -492,7 +493,7 @@ pub(super) mod tests {
             uid,
             hotkey: format!("5{name}"),
             coldkey: String::new(),
-            role: String::new(),
+            role: Default::default(),
             stake_rao: Amount(280_000_000_000),
             delegated_rao: Amount(0),
             take: 11_796,
@@ -571,7 +572,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
     fn shows_neurons_and_their_exits() {
         let mut seen = observation();
         seen.genesis_ms = 5_000;
-        seen.nodes[0].status.as_mut().unwrap().worker = "none".into();
+        seen.nodes[0].status.as_mut().unwrap().worker = WorkerStatus::None;
         problems::set_neuron_exit(&mut seen, "m1", Some("exit code 1"));
         let text = render(&seen, 1, 120);
         assert!(text.contains("3/3 nodes respond\n uid  name      role       neuron"), "{text}");

@@ -1,7 +1,7 @@
 //! Observes and shows the tracks of a running testnet, and puts added miners on them.
 
 use ganglion_api::history::Payouts;
-use ganglion_api::{Client, TrackRow, TrackRule, TracksReport};
+use ganglion_api::{Client, TrackRow, TrackRule};
 use ganglion_base::units::show_millionths;
 
 use crate::control::ControlError;
@@ -28,7 +28,7 @@ pub(crate) fn clause(pay: &Payouts) -> String {
 
 /// Asks the node at `api` for the tracks, blocking.
 pub(crate) fn ask(api: &str) -> Option<Vec<TrackRow>> {
-    Some(Client::new(api).ok()?.get::<TracksReport>("/v1/tracks").ok()?.tracks)
+    Some(Client::new(api).ok()?.tracks().ok()?.tracks)
 }
 
 pub(crate) fn rows(seen: &Observation, tracks: &[TrackRow]) -> Vec<Vec<String>> {

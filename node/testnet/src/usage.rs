@@ -31,8 +31,8 @@ pub struct Usage {
 /// Samples a node's usage, and returns it with the node's epoch. Returns `None` if a request fails.
 #[must_use]
 pub fn ask(client: &Client) -> Option<(u64, Usage)> {
-    let ledger: Ledger = client.get("/v1/ledger").ok()?;
-    let metrics = client.get_text("/metrics").ok()?;
+    let ledger = client.ledger().ok()?;
+    let metrics = client.metrics().ok()?;
     Some((ledger.epoch, Usage::of(&ledger, &metrics)))
 }
 

@@ -59,7 +59,7 @@ fn only_the_check_route_rejects_an_unspendable_receiver() {
     let world = World::changed(&[100], 1, |manifest| manifest.owner = Some(to));
     let item = world.operation(1, 0, Operation::Transfer { to, amount: Rao::new(Rao::PER_UNIT) });
     let body = SubmitOp { item: hex(&item.to_bytes()) };
-    let check: OpCheck = world.client().post("/v1/ops/check", &body, None).unwrap();
+    let check: OpCheck = world.client().post("/v1/ops/check", &body).unwrap();
     assert_eq!(
         (check.admissible, check.succeeds, check.rule.as_deref()),
         (true, false, Some("cannot_sign"))

@@ -250,7 +250,7 @@ fn playground_is_opt_in_and_worker_errors_stay_private() {
     for (address, access) in [(api, "full"), (public, "public")] {
         let body = request(address, "localhost", "GET", "/v1/node").2;
         let node: NodeInfo = serde_json::from_str(&body).unwrap();
-        assert_eq!((node.access.as_str(), node.playground, node.ready), (access, true, false));
+        assert_eq!((node.access.name(), node.playground, node.ready), (access, true, false));
         assert_eq!(body.contains("secret"), access == "full", "{body}");
     }
 }

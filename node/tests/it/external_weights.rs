@@ -12,7 +12,7 @@ use crate::support::world::{World, hot, hotkey};
 
 /// Returns the status and message with which validator 0 refuses a request.
 fn refusal(world: &World, request: &Value) -> (Option<u16>, String) {
-    let error = world.client().post::<OwnWeights>("/v1/weights", request, None).unwrap_err();
+    let error = world.client().post::<OwnWeights>("/v1/weights", request).unwrap_err();
     (error.status(), error.to_string())
 }
 

@@ -160,6 +160,6 @@ fn a_record_that_plays_on_one_track_is_not_sealed_by_its_repetition_on_another()
     world.close();
     record(&world, 4);
     let [first, repeated] = [4, 5].map(row);
-    assert_eq!([first.status, repeated.status], ["queued", "on_trial"]);
+    assert_eq!([first.status.name(), repeated.status.name()], ["queued", "on_trial"]);
     assert!(!repeated.sealed);
 }

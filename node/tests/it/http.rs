@@ -14,9 +14,11 @@ use ganglion::http::WorkerHealth;
 use ganglion::view::ScoreView;
 use ganglion_api::ApiToken;
 use ganglion_api::account_history::AccountHistory;
+use ganglion_api::states::{OpState, Phase};
 use ganglion_base::diagnostics::{Code, Diagnose as _};
 use ganglion_subnet::close::SigningState;
-use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao, ids::hex};
+use ganglion_types::ids::hex;
+use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao};
 use ganglion_watchdog::WATCHDOG;
 use serde_json::{Value, json};
 
@@ -91,7 +93,7 @@ pub(crate) fn subnet_with_history() -> World {
 fn routes_return_their_published_types() {
     let world = subnet_with_history();
     world.view.update(|view| {
-        view.phase = "window";
+        view.phase = Phase::Window;
         view.signing = true;
         view.stake_seen = (100, 100);
         view.missed = vec![Epoch::new(2)];
@@ -101,7 +103,7 @@ fn routes_return_their_published_types() {
     let client = world.client();
     let status: Status = client.get("/v1/status").unwrap();
     assert_eq!((status.epoch, status.closing, status.uid), (3, 4, Some(0)));
-    assert_eq!((&status.role[..], &status.phase[..], status.peers), ("validator", "window", 1));
+    assert_eq!((status.role.name(), status.phase.name(), status.peers), ("validator", "window", 1));
     assert_eq!(status.listen, ["/ip4/127.0.0.1/tcp/7800/p2p/12D3KooWself"]);
     let unit = Rao::PER_UNIT;
     assert_eq!(status.stake_total_rao, Amount(100 * unit));
@@ -119,10 +121,10 @@ fn routes_return_their_published_types() {
 
     let peers: Vec<Peer> = client.get("/v1/peers").unwrap();
     assert_eq!(
-        (peers[0].uid, &peers[0].role[..], peers[0].rtt_ms),
+        (peers[0].uid, peers[0].role.name(), peers[0].rtt_ms),
         (Some(1), "validator", Some(1.5))
     );
-    assert_eq!((peers[1].uid, &peers[1].role[..]), (None, "observer"));
+    assert_eq!((peers[1].uid, peers[1].role.name()), (None, "observer"));
 
     let detail: EpochDetail = client.get("/v1/epochs/3").unwrap();
     assert_eq!(detail.summary.cut, status.cut);
@@ -147,7 +149,7 @@ fn routes_return_their_published_types() {
     let parameters: InForce = client.get("/v1/parameters").unwrap();
     let emission = &parameters.parameters[0];
     assert_eq!((parameters.epoch, &emission.name[..], &emission.text[..]), (4, "emission", "100"));
-    assert_eq!((&emission.class[..], emission.value), ("committee", Amount(100 * unit)));
+    assert_eq!((emission.class.name(), emission.value), ("committee", Amount(100 * unit)));
     let revisions: Revisions = client.get("/v1/revisions").unwrap();
     assert_eq!((revisions.epoch, revisions.revisions.len(), revisions.approvers.len()), (4, 0, 3));
     assert_eq!(revisions.approvers[0].coldkey, coldkey(0).to_string());
@@ -207,8 +209,9 @@ fn state_changing_routes_require_token() {
         assert!(message.contains("api.token"), "{message}");
         let authorised = world.client().with_token(Some(token.clone()));
         let wrong = world.client().with_token(ApiToken::new("x123456789abcdef0123"));
-        let status =
-            |client: Client| client.post_value(path, &json!({}), None).unwrap_err().status();
+        let status = |client: Client| {
+            client.post::<serde_json::Value>(path, &json!({})).unwrap_err().status()
+        };
         assert_eq!(status(wrong), Some(401));
         assert_ne!(status(authorised), Some(401));
     }
@@ -317,7 +320,7 @@ fn readiness_lists_reasons_with_hints() {
 }
 
 fn submit(world: &World, item: &Item) -> Result<SubmittedOp, ApiError> {
-    world.client().post("/v1/ops", &SubmitOp { item: hex(&item.to_bytes()) }, None)
+    world.client().post("/v1/ops", &SubmitOp { item: hex(&item.to_bytes()) })
 }
 
 fn transfer(world: &World, nonce: u64, units: u64) -> Item {
@@ -332,17 +335,17 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
     let (good, late) = (transfer(&world, 0, 5), transfer(&world, 2, 5));
     let taken = submit(&world, &good).unwrap();
     assert_eq!((taken.id.clone(), taken.epoch), (good.id().to_hex(), 1));
-    assert_eq!(state(&taken.id).state, "pending");
+    assert_eq!(state(&taken.id).state, OpState::Pending);
     let behind_a_gap = submit(&world, &late).unwrap().id;
     let overdraft = submit(&world, &transfer(&world, 1, 5_000)).unwrap().id;
     world.close();
     let done = state(&taken.id);
     assert_eq!(
-        (&done.state[..], done.epoch, done.outcome.as_deref()),
+        (done.state.name(), done.epoch, done.outcome.as_deref()),
         ("decided", Some(1), Some("done"))
     );
     let failed = state(&overdraft);
-    assert_eq!((&failed.state[..], failed.epoch), ("decided", Some(1)));
+    assert_eq!((failed.state.name(), failed.epoch), ("decided", Some(1)));
     assert_eq!(
         failed.outcome.unwrap(),
         "not done: insufficient balance: 5000 needed, but the balance is 132.5"
@@ -352,17 +355,17 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
     let gap = submit(&world, &transfer(&world, 5, 1)).unwrap().id;
     world.close();
     let gap = state(&gap);
-    assert_eq!((&gap.state[..], gap.epoch), ("pending", None));
+    assert_eq!((gap.state.name(), gap.epoch), ("pending", None));
     assert!(gap.outcome.unwrap().contains("nonce 3"));
     // After a restart, the outcomes come from the store.
     world.view.update(|view| view.receipts.clear());
     let old = state(&taken.id);
     assert_eq!(
-        (&old.state[..], old.epoch, old.outcome.as_deref()),
+        (old.state.name(), old.epoch, old.outcome.as_deref()),
         ("decided", Some(1), Some("done"))
     );
     assert!(state(&overdraft).outcome.unwrap().starts_with("not done: insufficient balance"));
-    assert_eq!(state(&"00".repeat(32)).state, "unknown");
+    assert_eq!(state(&"00".repeat(32)).state, OpState::Unknown);
     let account: Account = world.client().get(&format!("/v1/accounts/{}", coldkey(1))).unwrap();
     assert_eq!(account.nonce, 3);
     let detail: EpochDetail = world.client().get("/v1/epochs/1").unwrap();
@@ -386,7 +389,7 @@ fn an_operation_is_followed_from_submission_to_its_outcome() {
 }
 
 fn check(world: &World, item: &Item) -> Result<OpCheck, ApiError> {
-    world.client().post("/v1/ops/check", &SubmitOp { item: hex(&item.to_bytes()) }, None)
+    world.client().post("/v1/ops/check", &SubmitOp { item: hex(&item.to_bytes()) })
 }
 
 #[test]
@@ -515,7 +518,8 @@ fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
     });
     let forged = Item::sign(world.manifest.subnet_id(), body, &crate::support::world::cold(2));
     assert_eq!(refused(&forged, 422, "signature").0, Code::REFUSED);
-    let raw = |item: &str| world.client().post_value("/v1/ops", &json!({"item": item}), None);
+    let raw =
+        |item: &str| world.client().post::<serde_json::Value>("/v1/ops", &json!({"item": item}));
     assert_eq!(raw("zz").unwrap_err().status(), Some(400));
     assert_eq!(raw("00ff").unwrap_err().status(), Some(400));
     let trailing = format!("{}7801", hex(&good.to_bytes()));
@@ -533,7 +537,7 @@ fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
 #[test]
 fn task_route_enforces_bounds() {
     let world = World::new(&[50], 2);
-    let send = |body: Value| world.client().post_value("/v1/tasks", &body, None);
+    let send = |body: Value| world.client().post::<serde_json::Value>("/v1/tasks", &body);
     let answers = send(json!({"input": {"pixels": []}, "miners": 2})).unwrap();
     let answers: TaskAnswers = serde_json::from_value(answers).unwrap();
     assert_eq!((answers.answers.len(), answers.failures.len()), (2, 1));
@@ -561,7 +565,7 @@ fn task_route_enforces_bounds() {
 fn an_answer_has_its_miners_share_of_the_pay() {
     let world = subnet_with_history();
     let call = json!({"input": "signed", "miners": 5, "omit_output": true});
-    let reply = world.client().post_value("/v1/tasks", &call, None).unwrap();
+    let reply = world.client().post::<serde_json::Value>("/v1/tasks", &call).unwrap();
     let graph: Metagraph = world.client().get("/v1/metagraph").unwrap();
 
     let paid = |uid: usize| u128::from(graph.rows[uid].paid_rao.0);

@@ -169,7 +169,7 @@ fn a_revision_of_tracks_restarts_only_the_track_whose_params_change() {
         let effective = world.view.state().next_epoch();
         let revision = Operation::ReviseTracks { effective, tracks };
         let request = SubmitOp { item: hex(&world.operation(0, 0, revision).to_bytes()) };
-        let found: OpCheck = world.client().post("/v1/ops/check", &request, None).unwrap();
+        let found: OpCheck = world.client().post("/v1/ops/check", &request).unwrap();
         let leads = found.revision_risks.into_iter().flat_map(|risks| risks.restarts_trials);
         Vec::from_iter(leads.filter_map(|lead| lead.track))
     };
@@ -191,7 +191,7 @@ fn proposer_and_voter_learn_that_a_revision_ends_a_lead() {
     let retirement = Operation::ReviseTracks { effective, tracks };
     let item = world.operation(1, 0, retirement);
     let request = SubmitOp { item: hex(&item.to_bytes()) };
-    let found: OpCheck = world.client().post("/v1/ops/check", &request, None).unwrap();
+    let found: OpCheck = world.client().post("/v1/ops/check", &request).unwrap();
     assert_eq!(found.revision_risks.unwrap().ends_leads[0].leader_uid, Some(2));
 
     world.submit(item);

@@ -4,6 +4,7 @@ use ganglion::api::Explanation;
 use ganglion::api::competition::Leaderboard;
 use ganglion::api::history::Payouts;
 use ganglion::api::types::{EpochSummary, Metagraph};
+use ganglion_api::states::{EntryStatus, Mode};
 use ganglion_api::{EntryId, Medians};
 use ganglion_types::{
     Body, Competition, Digest, Epoch, Item, Operation, PayoutRules, RegistryOp, Sheet,
@@ -74,7 +75,7 @@ fn gauges(world: &World) -> Vec<String> {
 fn a_subnet_without_payout_says_so_and_gains_no_field() {
     let world = World::new(&[50, 50], 3);
     weigh(&world, 1, &FIRST);
-    assert_eq!(board(&world).mode, "proportional");
+    assert_eq!(board(&world).mode, Mode::Proportional);
     assert_shows(&screen(&world, &["leaderboard"]), &["This subnet has no [payout]"]);
     let proof = format!("/v1/epochs/1/proof/{}", hotkey(2));
     for path in ["/v1/metagraph", "/v1/epochs", "/v1/epochs/1", "/v1/epochs/1/payouts", &proof] {
@@ -98,10 +99,7 @@ fn the_leader_and_its_challenger_are_shown_everywhere() {
     );
     assert_eq!((challenger.uid, challenger.epochs, challenger.hold), (3, 2, 3));
     assert!(challenger.lead_ppm.abs_diff(250_000) < 100, "{challenger:?}");
-    assert_eq!(
-        (board.mode.as_str(), board.margin_ppm, board.counted),
-        ("live", 20_000, Some(true))
-    );
+    assert_eq!((board.mode.name(), board.margin_ppm, board.counted), ("live", 20_000, Some(true)));
 
     let lines = ["uid 2, for 3 epochs", "uid 3, lead +25.00 % (needs over 2 %), 2 of 3 epochs"];
     for command in [&["metagraph"][..], &["epoch", "show"], &["epoch", "show", "--explain"]] {
@@ -291,8 +289,8 @@ fn a_competition_shows_its_queue_its_trials_and_its_verdicts() {
     );
 
     let decided = advance_until(|board| board.decided.len() == 2).decided;
-    let verdicts = decided.iter().map(|entry| (entry.uid, entry.status.as_str()));
-    assert_eq!(verdicts.collect::<Vec<_>>(), [(3, "lost"), (2, "leading")]);
+    let verdicts = decided.iter().map(|entry| (entry.uid, &entry.status));
+    assert_eq!(verdicts.collect::<Vec<_>>(), [(3, &EntryStatus::Lost), (2, &EntryStatus::Leading)]);
     assert_reported_scores(&world);
 }
 

@@ -159,3 +159,16 @@ fn the_document_has_the_forms_that_generators_need() {
     check(&document.0);
     assert_ne!(document.0["paths"]["/v1/anchors/retry"]["post"]["requestBody"]["required"], true);
 }
+
+/// The client's documentation names each route, so a route without a method shows here.
+#[test]
+fn the_client_has_a_method_for_each_route() {
+    let for_browsers = ["/v1/events", "/v1/openapi.json", "/v1/downloads"];
+    let client = include_str!("../../api/src/client/routes.rs");
+    let document: serde_json::Value = include_str!("../../../docs/openapi.json").parse().unwrap();
+    for path in document["paths"].as_object().unwrap().keys() {
+        let has_method =
+            [format!("\"{path}\";"), format!(" {path}`")].iter().any(|it| client.contains(it));
+        assert!(has_method || for_browsers.iter().any(|it| path.starts_with(it)), "{path}");
+    }
+}

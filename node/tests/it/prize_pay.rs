@@ -55,7 +55,7 @@ fn no_figure_is_shown_until_most_stake_reports_the_prize() {
 
     report(&world, 0);
     let leader = &pay(&world, 2)[0];
-    assert_eq!((&leader.state[..], &leader.unsettled), ("unconfirmed", &None));
+    assert_eq!((leader.state.name(), &leader.unsettled), ("unconfirmed", &None));
     assert!(leader.waits_for_trials && !leader.waits_for_address);
     assert!(!screen(&world, &["leaderboard"]).contains("to be won"));
 

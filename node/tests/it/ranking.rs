@@ -1,7 +1,7 @@
 //! Ranks and records of live miners, given the validators' medians.
 
-use ganglion_api::ranking::{self, ProgressPoint, Ranking};
-use ganglion_api::{EntryId, Medians, Reported, TrackReports, present_best};
+use ganglion_api::ranking::{ProgressPoint, Ranking};
+use ganglion_api::{EntryId, Medians, Reported, TrackReports, present_best, ranking};
 use ganglion_consensus::ledger::{EpochResult, State, TrackState};
 use ganglion_runtime::metrics::leaderboard_metrics;
 use ganglion_types::Uid;

@@ -138,7 +138,7 @@ fn a_replayed_or_foreign_link_is_refused() {
     };
     let post = |item: &Item| {
         let body = SubmitOp { item: hex(&item.to_bytes()) };
-        let answer = world.client().post::<SubmittedOp>("/v1/ops", &body, None);
+        let answer = world.client().post::<SubmittedOp>("/v1/ops", &body);
         answer.err().map_or_default(|error| error.to_string())
     };
     let foreign = post(&for_subnet(SubnetId::new([9; 32])));

@@ -167,7 +167,7 @@ impl LiveNode {
     }
 
     fn running(&self, cluster: &Cluster, damage: &Damage, output: &str) -> anyhow::Result<Outcome> {
-        let status: Option<Status> = cluster.client(self.at)?.get("/v1/status").ok();
+        let status: Option<Status> = cluster.client(self.at)?.status().ok();
         let mute = status.is_some_and(|status| !status.signing);
         Ok(if output.contains("rebuilding from the certificate log") {
             Outcome::FromLog
@@ -187,7 +187,7 @@ impl LiveNode {
             if let Some(how) = cluster.exit_status(self.at) {
                 return Ok(Started::Exited(how));
             }
-            if client.get::<Status>("/v1/status").is_ok() {
+            if client.status().is_ok() {
                 return Ok(Started::Responds);
             }
             if began.elapsed() > limit {

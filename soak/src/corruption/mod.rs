@@ -18,7 +18,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use ganglion::api::types::Status;
 use ganglion::cli::exit::Failure;
 use ganglion_persist::verify::verify;
 use ganglion_storage::{EpochSet, SigningStatus};
@@ -27,13 +26,12 @@ use ganglion_testnet::spec::Role;
 
 use self::damage::{Damage, Kind};
 use self::live::LiveNode;
-use crate::Options;
 use crate::cluster::{Cluster, Size, note};
 use crate::random::Random;
 use crate::reopen::{self, Expected, Identity};
 use crate::report::Report;
 use crate::served::Served;
-use crate::specimen;
+use crate::{Options, specimen};
 
 /// One in this many cases restarts the real node in its subnet.
 const LIVE_EVERY: usize = 10;
@@ -138,7 +136,7 @@ fn start(cluster: &mut Cluster, at: usize) -> anyhow::Result<()> {
 fn until_epoch(cluster: &mut Cluster, at: usize, epoch: u64) -> anyhow::Result<()> {
     let limit = Duration::from_millis(cluster.epoch_ms * (epoch + 10) * 2 + 60_000);
     cluster.wait(at, limit, &format!("epoch {epoch}"), |client| {
-        client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= epoch)
+        client.status().is_ok_and(|status| status.epoch >= epoch)
     })?;
     Ok(())
 }

@@ -21,7 +21,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use ganglion::api::Client;
-use ganglion::api::types::{EpochDetail, Status};
 use ganglion_testnet::spec::Role;
 
 use self::tmpfs::{Fault, Tmpfs};
@@ -90,7 +89,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     }
     cluster.first_epoch()?;
     cluster.wait_ready(victim, LIMIT)?;
-    let hotkey = cluster.client(victim)?.get::<Status>("/v1/status")?.hotkey;
+    let hotkey = cluster.client(victim)?.status()?.hotkey;
     let log = cluster.layout.log(&cluster.nodes[victim].record.name);
     let mut trial = Trial { victim, hotkey, log, disk, history: History::default(), report };
     let mut measured: [Measurements; CASES.len()] = Default::default();
@@ -254,9 +253,7 @@ impl Trial {
                 *at,
                 LIMIT,
                 &format!("epoch {goal} with {name:?} elsewhere"),
-                |client| {
-                    client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= goal)
-                },
+                |client| client.status().is_ok_and(|status| status.epoch >= goal),
             )?;
         }
         self.history.poll(cluster);
@@ -279,7 +276,7 @@ impl Trial {
         before: u64,
     ) -> anyhow::Result<()> {
         let client = cluster.client(self.victim)?;
-        let status: Status = client.get("/v1/status")?;
+        let status = client.status()?;
         self.report
             .require(!status.signing, || format!("{name}: the node reports that it is signing"));
         self.report.require(status.epoch <= before + 1, || {
@@ -291,7 +288,7 @@ impl Trial {
         });
         // Everything that it serves must match what was served before.
         self.history.audit(cluster, self.victim);
-        let read = client.get::<EpochDetail>(&format!("/v1/epochs/{}", status.epoch));
+        let read = client.epoch(status.epoch);
         self.report.require(read.is_ok(), || {
             format!("{name}: cannot read epoch {}: {read:?}", status.epoch)
         });
@@ -314,7 +311,7 @@ impl Trial {
         let mut proven = None;
         while proven.is_none() || signing.is_none() || ready.is_none() {
             let took = || millis(repaired.elapsed());
-            if client.get::<Status>("/v1/status").is_ok_and(|status| status.signing) {
+            if client.status().is_ok_and(|status| status.signing) {
                 signing.get_or_insert_with(took);
             }
             if client.readiness().is_ok_and(|ready| ready.ready) {
@@ -341,7 +338,7 @@ impl Trial {
     }
 
     fn suspended(&self, cluster: &Cluster) -> anyhow::Result<String> {
-        let page = cluster.client(self.victim)?.get_text("/metrics")?;
+        let page = cluster.client(self.victim)?.metrics()?;
         let line = page.lines().find_map(|line| line.strip_prefix("ganglion_store_suspended "));
         Ok(line.context("there is no ganglion_store_suspended")?.to_owned())
     }
@@ -381,7 +378,7 @@ impl Trial {
 /// Returns whether a hotkey took part in an epoch: it signed the certificate, or the cut cites
 /// every validator's list.
 fn signed(client: &Client, epoch: u64, hotkey: &str, validators: usize) -> anyhow::Result<bool> {
-    let detail: EpochDetail = client.get(&format!("/v1/epochs/{epoch}"))?;
+    let detail = client.epoch(epoch)?;
     Ok(detail.signed_by.iter().any(|signer| signer == hotkey) || detail.summary.lists >= validators)
 }
 

@@ -5,7 +5,6 @@ pub(crate) mod attack;
 use std::process::{Child, Command, Stdio};
 
 use anyhow::Context as _;
-use ganglion::api::types::Status;
 use ganglion_testnet::spec::Role;
 
 use self::attack::{Attack, Flood};
@@ -102,7 +101,7 @@ fn begin(
     flood: Flood,
     options: &Options,
 ) -> anyhow::Result<Child> {
-    let status: Status = cluster.client(victim)?.get("/v1/status")?;
+    let status = cluster.client(victim)?.status()?;
     let address = status.listen.first().context("the victim has no listen address")?;
     let attack = Attack {
         flood,
@@ -137,7 +136,7 @@ fn watch(
     let before = (cpu_ms(own), attacker.map_or(0, cpu_ms), missed(cluster)?);
     let limit = std::time::Duration::from_millis(cluster.epoch_ms * (epochs + 10));
     cluster.wait(victim, limit, "the epochs of a flood", |client| {
-        client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= base + epochs)
+        client.status().is_ok_and(|status| status.epoch >= base + epochs)
     })?;
     let victim_cpu = cpu_ms(own).saturating_sub(before.0);
     let attacker_cpu = attacker.map_or(0, cpu_ms).saturating_sub(before.1);
@@ -150,7 +149,7 @@ fn watch(
         victim_cpu,
         attacker_cpu,
         peak_mib: peak_mib(own),
-        peers: cluster.client(victim)?.get::<Status>("/v1/status")?.peers,
+        peers: cluster.client(victim)?.status()?.peers,
         epochs: history.newest() - base,
     })
 }
@@ -158,6 +157,6 @@ fn watch(
 /// Sums the missed epochs that all nodes report.
 fn missed(cluster: &Cluster) -> anyhow::Result<u64> {
     (0..cluster.nodes.len())
-        .map(|at| Ok(cluster.client(at)?.get::<Status>("/v1/status")?.missed))
+        .map(|at| Ok(cluster.client(at)?.status()?.missed))
         .sum::<anyhow::Result<u64>>()
 }

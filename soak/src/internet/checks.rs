@@ -192,7 +192,7 @@ fn answered(validator: &Node, first_round: u64) -> BTreeSet<String> {
 /// while it is behind NAT.
 pub(super) fn other_port(node: &Node, report: &mut Report, reach: &str) -> anyhow::Result<()> {
     let status = wait(RECOVERY, &format!("{} to be {reach}", node.name), || {
-        node.ask::<Status>(&["status"]).filter(|status| status.reach == reach)
+        node.ask::<Status>(&["status"]).filter(|status| status.reach.name() == reach)
     })?;
     let has_relay = status.listen.iter().any(|address| address.contains("/p2p-circuit"));
     report.require(has_relay == (reach == "behind_nat"), || {

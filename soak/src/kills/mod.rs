@@ -8,7 +8,6 @@ mod compaction;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use ganglion::api::types::Status;
 use ganglion_testnet::spec::Role;
 
 use crate::Options;
@@ -120,7 +119,7 @@ impl Trial {
         if self.random.below(2) == 0 {
             return Ok(Duration::from_millis(self.random.below(cluster.epoch_ms)));
         }
-        let status: Status = cluster.client(victim)?.get("/v1/status")?;
+        let status = cluster.client(victim)?.status()?;
         let deadline = status.deadline_in_ms.max(50) - 50;
         Ok(Duration::from_millis(deadline + self.random.below(BUSY_MS)))
     }
@@ -131,7 +130,7 @@ impl Trial {
         for at in 0..cluster.nodes.len() {
             let limit = Duration::from_millis(cluster.epoch_ms * 10);
             cluster.wait(at, limit, &format!("epoch {goal}"), |client| {
-                client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= goal)
+                client.status().is_ok_and(|status| status.epoch >= goal)
             })?;
         }
         self.history.poll(cluster);

@@ -27,18 +27,16 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::ensure;
-use ganglion::api::types::Status;
 use ganglion::node::Resumed;
 use ganglion_storage::OpenError;
 
 use self::disk_model::{DiskModel, Unsynced};
 use self::recording::{Point, Recorder, Recording, SKIP};
-use crate::Options;
 use crate::cluster::{Cluster, note, pause};
 use crate::random::Random;
-use crate::reopen;
 use crate::report::Report;
 use crate::specimen::{self, Specimen};
+use crate::{Options, reopen};
 
 /// The maximum number of failures that the report lists for each recording.
 const FAILURES_LISTED: usize = 5;
@@ -193,7 +191,7 @@ fn watch(cluster: &mut Cluster, at: usize, last: u64) -> anyhow::Result<Vec<(u64
     let mut newest = 0;
     let mut changed = Instant::now();
     while newest < last {
-        if let Ok(status) = client.get::<Status>("/v1/status")
+        if let Ok(status) = client.status()
             && newest < status.epoch
         {
             reported.push((recording::now()?, status.epoch));

@@ -6,7 +6,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
-use ganglion::api::types::Status;
 use ganglion_storage::signing::watermark::RoundCut;
 use ganglion_storage::{Entry, OpenError, SigningStatus, Watermark};
 use ganglion_testnet::spec::Role;
@@ -123,7 +122,7 @@ fn restart_process(cluster: &mut Cluster, at: usize, dir: &Path, epoch: u64) -> 
     reopen::copy(dir, &home)?;
     cluster.start(at)?;
     let answered = cluster.wait(at, Duration::from_secs(60), "its status", |client| {
-        client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= epoch)
+        client.status().is_ok_and(|status| status.epoch >= epoch)
     });
     cluster.kill(at)?;
     let log = fs::read_to_string(home.join("log"))?;

@@ -6,8 +6,8 @@ use ganglion_consensus::ledger::{HeatTerms, State, TrackState};
 use ganglion_types::Uid;
 
 use super::rules::TrialRules;
-use super::text::{self, Outlook};
-use super::{Estimate, Period, heat, queue};
+use super::{Estimate, Period, heat, queue, text};
+use crate::states::Outlook;
 
 /// Estimates the verdict of each entry of `track` that is queued or on trial.
 pub(crate) fn estimates(state: &State, track: TrackState<'_>) -> BTreeMap<Uid, Estimate> {
@@ -45,7 +45,7 @@ pub(crate) fn of_streak(state: &State, streak: u16, lead_ppm: Option<i32>) -> Es
     let rules = TrialRules::in_force(state);
     let left = Period::new(rules.hold().saturating_sub(streak).max(1).into(), rules.epoch_ms);
     Estimate {
-        outlook: Outlook::Ahead.name().into(),
+        outlook: Outlook::Ahead,
         start: None,
         latest_start: None,
         text: text::streak(lead_ppm, &left),

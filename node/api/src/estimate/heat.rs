@@ -10,9 +10,9 @@ use ganglion_types::{Epoch, Uid};
 use super::heat_text::{self, Fate};
 use super::projection::{self, Verdict};
 use super::rules::TrialRules;
-use super::text::Outlook;
 use super::{Estimate, Period, SLOWEST_PACE};
 use crate::heat::HeatPlace;
+use crate::states::Outlook;
 
 /// Estimates the verdicts of the track's undecided entries for which `is_wanted` holds.
 pub(super) fn estimates(
@@ -199,7 +199,7 @@ impl<'a> Forecast<'a> {
         let count = |count: usize| u16::try_from(count).unwrap_or(u16::MAX);
         let place = HeatPlace { place: count(at + 1), entries: count(entries) };
         let mut estimate = Estimate {
-            outlook: outlook.name().into(),
+            outlook: outlook.clone(),
             start: None,
             latest_start: None,
             earliest: self.period((start + f64::from(shortest)).min(likely)),
@@ -234,7 +234,7 @@ impl<'a> Forecast<'a> {
         let start = self.period(start);
         let latest_start = self.period(latest_start);
         Estimate {
-            outlook: Outlook::Queued.name().into(),
+            outlook: Outlook::Queued,
             text: heat_text::waiting(self.track, &start, &latest_start, &self.period(likely)),
             start: Some(start),
             latest_start: Some(latest_start),

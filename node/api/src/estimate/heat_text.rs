@@ -3,9 +3,10 @@
 use ganglion_consensus::ledger::{Submission, TrackState};
 use ganglion_types::Uid;
 
-use super::text::{self, LABEL, Outlook, clock_time};
+use super::text::{self, LABEL, clock_time};
 use super::{Estimate, Period};
 use crate::heat::HeatPlace;
+use crate::states::Outlook;
 
 /// How an entry is expected to leave its heat.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,10 +62,10 @@ pub(super) fn playing(
     (outlook, fate): (Outlook, Fate),
     place: HeatPlace,
 ) -> String {
-    let standing = text::standing(outlook, track.leader().map(|_| row.lead));
+    let standing = text::standing(&outlook, track.leader().map(|_| row.lead));
     let round = row.epochs;
     if place.entries == 1 {
-        let verdict = text::verdict(outlook, estimate);
+        let verdict = text::verdict(&outlook, estimate);
         return format!("It is alone in its heat, round {round}. {standing} {verdict} {LABEL}");
     }
     let end = match fate {

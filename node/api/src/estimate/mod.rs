@@ -49,14 +49,15 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::heat::HeatPlace;
+use crate::states::Outlook;
+
 #[cfg(feature = "consensus")]
 pub use entries::entry_estimate;
 #[cfg(feature = "consensus")]
 pub use projection::Duel;
 #[cfg(feature = "consensus")]
 pub use rules::TrialRules;
-
-use crate::heat::HeatPlace;
 
 /// The most epochs that a round is assumed to take for each planned one, so that an outage does not
 /// predict years.
@@ -80,7 +81,8 @@ pub struct Estimate {
     /// `queued`, `starting` (on trial, but no round has counted), `ahead`, `close` (too close to
     /// call), `behind` or `outranked` (it beats the leader, but another entry of its heat is better).
     /// Later releases may add values.
-    pub outlook: String,
+    #[schema(value_type = String)]
+    pub outlook: Outlook,
     /// For a queued entry, the likely time until its trial begins.
     pub start: Option<Period>,
     /// For a queued entry, the longest time until then, if the leader stays.

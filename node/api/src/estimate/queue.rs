@@ -10,8 +10,9 @@ use ganglion_types::{Competition, Epoch, Uid};
 
 use super::projection::{self, Duel, Verdict};
 use super::rules::TrialRules;
-use super::text::{self, Delay, Outlook, Situation};
+use super::text::{self, Delay, Situation};
 use super::{Estimate, Period, SLOWEST_PACE};
+use crate::states::Outlook;
 
 /// The last trial's pace weighs as much as this many rounds of the running one.
 const EARLIER_ROUNDS: f64 = 2.0;
@@ -163,7 +164,7 @@ impl<'a> Walk<'a> {
         let latest_start = is_queued.then(|| self.slowed(ahead, longest_wait()).max(start));
         let latest = self.after(start, self.rounds_left(row)).max(end.at);
         let mut estimate = Estimate {
-            outlook: outlook.name().into(),
+            outlook: outlook.clone(),
             start: is_queued.then(|| self.period(start)),
             latest_start: latest_start.map(|epochs| self.period(epochs)),
             earliest: self.period(earliest),

@@ -230,7 +230,7 @@ fn steady_scores_give_the_exact_epoch_of_any_verdict() {
         for (score, outlook) in [(0.9, "ahead"), (0.63, "ahead"), (0.6, "close"), (0.3, "behind")] {
             let (estimate, real) =
                 after_three_rounds(subnet.clone(), &[FIRST], FIRST, steady([0.6, score]));
-            assert_eq!((estimate.outlook.as_str(), estimate.likely.epochs), (outlook, real));
+            assert_eq!((estimate.outlook.name(), estimate.likely.epochs), (outlook, real));
         }
     }
 }
@@ -287,7 +287,7 @@ fn an_unproven_score_keeps_a_lead_from_being_called_ahead() {
     subnet.until_round(SECOND, 3, steady([0.6, 0.0, 0.61]));
     assert!(subnet.row(SECOND).unproven_score > 0);
     let estimate = subnet.estimate(SECOND);
-    assert_eq!((estimate.outlook.as_str(), estimate.likely.epochs), ("close", 765));
+    assert_eq!((estimate.outlook.name(), estimate.likely.epochs), ("close", 765));
 }
 
 #[test]
@@ -364,7 +364,7 @@ fn one_validator_on_which_the_entry_fails_does_not_mislead() {
         _ => 0.8,
     };
     let (estimate, real) = after_three_rounds(led(16, 1), &[FIRST], FIRST, score);
-    assert_eq!((estimate.outlook.as_str(), estimate.likely.epochs), ("ahead", real));
+    assert_eq!((estimate.outlook.name(), estimate.likely.epochs), ("ahead", real));
 }
 
 #[test]

@@ -6,33 +6,11 @@ use ganglion_types::Uid;
 
 use super::{Estimate, Period};
 use crate::payout_text::epochs;
+use crate::states::Outlook;
 
 pub(super) const LABEL: &str = "Times are estimates.";
 
-/// Where an undecided entry stands against the present leader.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Outlook {
-    Queued,
-    Starting,
-    Ahead,
-    Close,
-    Behind,
-    /// It beats the leader, but another entry of its heat is better.
-    Outranked,
-}
-
 impl Outlook {
-    pub(super) const fn name(self) -> &'static str {
-        match self {
-            Self::Queued => "queued",
-            Self::Starting => "starting",
-            Self::Ahead => "ahead",
-            Self::Close => "close",
-            Self::Behind => "behind",
-            Self::Outranked => "outranked",
-        }
-    }
-
     /// The outlook of an entry that is not expected to pass.
     pub(super) fn of_loser(track: TrackState<'_>, row: &Submission) -> Self {
         // Without a leader there is no margin, and nothing to be close to.
@@ -52,7 +30,7 @@ pub(super) enum Delay {
     Restart,
 }
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(super) struct Situation {
     pub(super) outlook: Outlook,
     /// `None` without a leader.
@@ -64,13 +42,13 @@ pub(super) struct Situation {
 
 pub(super) fn entry(estimate: &Estimate, situation: Situation) -> String {
     let Situation { outlook, lead_ppm, delay, restarted_by } = situation;
-    let standing = match (outlook, restarted_by) {
+    let standing = match (&outlook, restarted_by) {
         (Outlook::Queued, _) => wait(estimate),
         (Outlook::Starting, Some(uid)) => {
             format!("Uid {uid} has taken the lead, so this trial starts again against it.")
         }
         (Outlook::Starting, None) => "No round has counted yet.".into(),
-        _ => standing(outlook, lead_ppm),
+        _ => standing(&outlook, lead_ppm),
     };
     let delayed = match delay {
         Delay::None => "",
@@ -83,13 +61,13 @@ pub(super) fn entry(estimate: &Estimate, situation: Situation) -> String {
         let condition = if is_vacant { "it works" } else { "it is clearly better" };
         format!("If {condition}, the verdict is likely in {}.", estimate.likely)
     } else {
-        verdict(outlook, estimate)
+        verdict(&outlook, estimate)
     };
     format!("{standing}{delayed} {verdict} {LABEL}")
 }
 
 /// Compares an entry that has scores with the leader. `lead_ppm` is `None` without one.
-pub(super) fn standing(outlook: Outlook, lead_ppm: Option<i32>) -> String {
+pub(super) fn standing(outlook: &Outlook, lead_ppm: Option<i32>) -> String {
     match (outlook, lead_ppm) {
         (Outlook::Ahead | Outlook::Outranked, None) => "There is no leader to beat.".into(),
         (_, None) => "Its score is too low to take the vacant lead.".into(),
@@ -101,7 +79,7 @@ pub(super) fn standing(outlook: Outlook, lead_ppm: Option<i32>) -> String {
 }
 
 /// Says when the trial of an entry that has scores ends.
-pub(super) fn verdict(outlook: Outlook, Estimate { earliest, likely, .. }: &Estimate) -> String {
+pub(super) fn verdict(outlook: &Outlook, Estimate { earliest, likely, .. }: &Estimate) -> String {
     match outlook {
         Outlook::Behind => format!("If that holds, it loses in {likely}."),
         _ if likely.text == earliest.text => format!("Earliest verdict in {earliest}."),

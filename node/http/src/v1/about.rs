@@ -4,8 +4,8 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::{Extension, Json};
 use ganglion_api::about::{NodeInfo, SubnetInfo};
-use ganglion_api::params_json;
 use ganglion_api::types::Ready;
+use ganglion_api::{params_json, states};
 use ganglion_runtime::history::epochs::first_result;
 use ganglion_subnet::Schedule;
 use ganglion_worker::WorkerState;
@@ -78,7 +78,7 @@ pub(crate) async fn node(
         let reader = app.reader()?;
         let state = app.context.view.state();
         Ok(Json(NodeInfo {
-            access: if access.is_public() { "public" } else { "full" }.into(),
+            access: if access.is_public() { states::Access::Public } else { states::Access::Full },
             playground: access.has_playground(),
             anchors: app.context.anchors.is_some(),
             registry: state.manifest().registry.is_some(),

@@ -2,8 +2,8 @@
 
 use axum::Json;
 use axum::extract::{Path, Query, State};
-use ganglion_api::types::{AnchorEntry, AnchorFound, WitnessSeen};
-use ganglion_runtime::anchors::{AnchorStatus, Anchors, Order, WitnessLogs};
+use ganglion_api::types::{AnchorEntry, AnchorFound, AnchorStatus, WitnessSeen};
+use ganglion_runtime::anchors::{Anchors, Order, WitnessLogs};
 use ganglion_types::{Epoch, Hotkey, hex};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -68,7 +68,7 @@ pub(crate) async fn find(
     let anchors = anchors(&app)?;
     let epoch = Epoch::new(epoch);
     let found = anchors.find(epoch).await;
-    let found = found.map_err(|error| ApiError::busy(error.to_string()))?;
+    let found = found.map_err(|error| ApiError::unavailable(error.to_string()))?;
     let seen = found.iter().map(|judged| {
         let path = anchors.path(epoch, judged);
         AnchorFound::of(judged, path.as_ref())

@@ -13,6 +13,7 @@ use axum::extract::{Query, Request, State};
 use axum::http::{HeaderName, Method, header};
 use axum::response::{IntoResponse, Response};
 use ganglion_api::package::PackageState;
+use ganglion_api::states::DownloadState;
 use ganglion_api::{
     Download, Downloads, LeaderDownload, PackageDownload, Privacy, leading_submission,
 };
@@ -51,12 +52,12 @@ enum Obstacle {
 }
 
 impl Obstacle {
-    const fn state(&self) -> &'static str {
+    const fn state(&self) -> DownloadState {
         match self {
-            Self::Private(_) => "private",
-            Self::DownloadsOff | Self::LeaderNotOffered => "not_offered",
-            Self::Fetching => "fetching",
-            Self::Failed(_) => "failed",
+            Self::Private(_) => DownloadState::Private,
+            Self::DownloadsOff | Self::LeaderNotOffered => DownloadState::NotOffered,
+            Self::Fetching => DownloadState::Fetching,
+            Self::Failed(_) => DownloadState::Failed,
         }
     }
 
@@ -196,7 +197,7 @@ impl Archive {
     fn describe(self, url: String) -> Download {
         let obstacle = self.obstacle.as_ref();
         Download {
-            state: obstacle.map_or("ready", Obstacle::state).into(),
+            state: obstacle.map_or(DownloadState::Ready, Obstacle::state),
             url: obstacle.is_none().then_some(url),
             file_name: self.file_name,
             bytes: self.content.size(),

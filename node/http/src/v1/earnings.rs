@@ -3,20 +3,20 @@
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
-use ganglion_api::StatementPage;
-use ganglion_runtime::earnings::{Selection, statement};
+use ganglion_api::{StatementPage, StatementQuery};
+use ganglion_runtime::earnings::statement;
 
 use crate::{ApiError, Shared};
 
 /// A period's certified pay by coldkey, and each coldkey's part of a prize.
 #[utoipa::path(
     get, path = "/earnings", operation_id = "earnings", tag = "subnet",
-    params(Selection),
+    params(StatementQuery),
     responses((status = 200, description = "The sums of at most 256 epochs, or of some eras.", body = StatementPage))
 )]
 pub(crate) async fn get(
     State(app): Shared,
-    selection: Result<Query<Selection>, QueryRejection>,
+    selection: Result<Query<StatementQuery>, QueryRejection>,
 ) -> Result<Json<StatementPage>, ApiError> {
     let Query(selection) = selection?;
     if selection.eras == Some(true) && selection.from_submission == Some(true) {

@@ -12,6 +12,7 @@ use axum::extract::{Request, State};
 use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse as _, Response};
 use futures::StreamExt as _;
+use ganglion_api::states::Phase;
 use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::Epoch;
 use tokio::sync::{Semaphore, watch};
@@ -114,10 +115,10 @@ fn subscribe(app: &Arc<App>) -> Option<watch::Receiver<Rendered>> {
 }
 
 /// The parts of the status whose change is reported at once.
-type Progress = (Epoch, &'static str, Option<u32>, bool);
+type Progress = (Epoch, Phase, Option<u32>, bool);
 
 fn progress(now: &Snapshot) -> Progress {
-    (now.state.epoch(), now.phase, now.round, now.halted.is_some())
+    (now.state.epoch(), now.phase.clone(), now.round, now.halted.is_some())
 }
 
 /// Publishes status events until the last stream ends. The reference is weak because `App` keeps
@@ -128,8 +129,8 @@ async fn poll(app: Weak<App>, mut shown: Progress) {
         sleep(POLL).await;
         let Some(app) = app.upgrade() else { return };
         let current = app.context.view.read(progress);
-        let is_due =
-            std::mem::replace(&mut shown, current) != current || sent.elapsed() >= HEARTBEAT;
+        let is_due = std::mem::replace(&mut shown, current.clone()) != current
+            || sent.elapsed() >= HEARTBEAT;
         let accesses = [Access::Full, Access::Public { playground: false }];
         let event = is_due.then(|| accesses.map(|access| render(&app, access)));
         let mut source = app.events.source();

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::invitation::InvitationReport;
+use ganglion_api::states::{self, Reach};
 use ganglion_config::invitation::{Invitation, PeerAddress, Scope};
 use ganglion_config::keys::peer_id;
 use ganglion_persist::snapshots::Checkpoint;
@@ -35,7 +36,7 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<InvitationReport>, Ap
             line: invitation.to_string(),
             subnet: subnet.to_hex(),
             addresses: invitation.bootnodes(),
-            scope: invitation.scope().name().into(),
+            scope: states::Scope::named(invitation.scope().name()),
             checkpoint: invitation.checkpoint.map(|checkpoint| checkpoint.to_string()),
         }))
     })
@@ -65,7 +66,7 @@ fn addresses(app: &App) -> Vec<PeerAddress> {
         let address = dialable(&peer.addresses, &peer.hotkey).into_iter().next()?;
         Some((address, stake(&peer.hotkey).is_some()))
     });
-    choose(dialable(&own, &now.hotkey), peers.collect(), network.reach() == "behind_nat")
+    choose(dialable(&own, &now.hotkey), peers.collect(), network.reach() == Reach::BehindNat)
 }
 
 /// Returns a peer's directly dialable addresses, widest scope first.

@@ -10,6 +10,7 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
 use ganglion_api::OutcomeKind;
+use ganglion_api::states::OpState;
 use ganglion_api::types::{Amount, OpStatus, OperationOutcome};
 use ganglion_consensus::ledger::{State as Ledger, VALID_AHEAD_MAX, admissible};
 use ganglion_persist::stored::Outcomes;
@@ -100,16 +101,16 @@ pub(crate) async fn get(
         .ok_or_else(|| ApiError::bad_request("invalid item id: expected 64 hexadecimal digits"))?;
     let (now, item, found) = app.read(move |app| find(app, id, search)).await?;
 
-    let status = |state: &str, epoch: Option<Epoch>, outcome: Option<String>| {
+    let status = |state: OpState, epoch: Option<Epoch>, outcome: Option<String>| {
         let epoch = epoch.map(Epoch::get);
-        Ok(Json(OpStatus { id: id.to_hex(), state: state.into(), epoch, outcome }))
+        Ok(Json(OpStatus { id: id.to_hex(), state, epoch, outcome }))
     };
     // `Ok` if a later cut could still include the operation; otherwise the reason why none can.
     let open = item.as_ref().map(|item| match admissible(&now.state, item) {
         Err(reason) if FINAL_REFUSALS.contains(&codes::inadmissible(&reason)) => Err(reason),
         _ => Ok(()),
     });
-    let absent = if search.since.is_some() { "absent" } else { UNKNOWN };
+    let absent = if search.since.is_some() { OpState::Absent } else { OpState::Unknown };
 
     match (found, open) {
         (Found::Included(epoch, outcome), open) => {
@@ -118,16 +119,16 @@ pub(crate) async fn get(
                 None => replayed_outcome(&app, access, epoch, id).await?,
             };
             if OutcomeKind::of(&outcome) == OutcomeKind::Gap && matches!(open, Some(Ok(()))) {
-                return status("pending", None, Some(outcome));
+                return status(OpState::Pending, None, Some(outcome));
             }
-            status("decided", Some(epoch), Some(outcome))
+            status(OpState::Decided, Some(epoch), Some(outcome))
         }
-        (_, Some(Ok(()))) => status("pending", None, None),
+        (_, Some(Ok(()))) => status(OpState::Pending, None, None),
         (Found::Absent, Some(Err(reason))) => {
             status(absent, None, Some(format!("not included in any cut: {reason}")))
         }
         (Found::Absent, None) => status(absent, None, None),
-        (Found::Unknown, _) => status(UNKNOWN, None, None),
+        (Found::Unknown, _) => status(OpState::Unknown, None, None),
     }
 }
 

@@ -2,6 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::states::Authority;
 use ganglion_api::types::{Amount, InForce, ParameterRow};
 use ganglion_api::{ParameterDescription, params_json};
 use ganglion_config::manifest::duration_ms;
@@ -37,7 +38,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<InForce> {
             text: parameters::show(parameter, value),
             unit: parameters::unit(parameter).into(),
             genesis: parameters::show(parameter, first),
-            class: state.deciding_class(parameter.class).name().into(),
+            class: Authority::named(state.deciding_class(parameter.class).name()),
         });
     }
 

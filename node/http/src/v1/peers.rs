@@ -2,6 +2,7 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::states::NodeRole;
 use ganglion_api::types::Peer;
 
 use crate::Shared;
@@ -19,12 +20,12 @@ pub(crate) async fn get(State(app): Shared) -> Json<Vec<Peer>> {
     let state = app.now().state;
     let peers = app.context.network.peers().into_iter().map(|peer| {
         let uid = state.uid_of(&peer.hotkey);
-        let role = uid.and_then(|uid| state.participant(uid)).map(|member| member.role.name());
+        let role = uid.and_then(|uid| state.participant(uid)).map(|member| member.role.into());
         Peer {
             hotkey: peer.hotkey.to_string(),
             peer_id: peer.peer_id,
             uid: uid.map(|uid| uid.get()),
-            role: role.unwrap_or("observer").into(),
+            role: role.unwrap_or(NodeRole::Observer),
             addresses: peer.addresses,
             connected: peer.connected,
             relayed: peer.relayed,

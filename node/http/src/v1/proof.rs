@@ -4,8 +4,8 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
 use ganglion_api::ProofCut;
+use ganglion_api::types::AnchorStatus;
 use ganglion_base::diagnostics::{Code, Diagnose as _, Fault};
-use ganglion_runtime::anchors::AnchorStatus;
 use ganglion_runtime::history::sources::RowsError;
 use ganglion_runtime::proofs::{
     BackwardError, BuildError, HeaderProof, Payee, ProofFile, build, forward_remedy,

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::states::Authority;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_api::{
     HotkeyVoter, LastUpgrade, ProposedTracks, Revocable, params_json, track_changes,
@@ -117,7 +118,7 @@ fn row(state: &Ledger, id: u64, revision: &Revision) -> RevisionRow {
         proposer: revision.proposer.to_string(),
         proposed_at: revision.proposed_at.get(),
         effective: revision.effective.get(),
-        class: class_of(state, id, revision).name().into(),
+        class: Authority::named(class_of(state, id, revision).name()),
         decided_at: revision.approved_at.map(|epoch| epoch.get()),
         lapses_at: state.lapses_at(revision).get(),
         changes: revision.changes.iter().map(|change| changed(state, change)).collect(),

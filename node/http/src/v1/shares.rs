@@ -32,7 +32,9 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<Shares>, ApiError> {
 /// Fails if the node has seen a fork: payments must not rely on one of two conflicting histories.
 pub(super) fn refuse_if_forked(now: &Snapshot) -> Result<(), ApiError> {
     if !now.forks.is_empty() {
-        return Err(ApiError::busy("the node is frozen, because an epoch has two certified cuts"));
+        return Err(ApiError::unavailable(
+            "the node is frozen, because an epoch has two certified cuts",
+        ));
     }
     Ok(())
 }

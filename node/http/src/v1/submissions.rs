@@ -36,7 +36,7 @@ pub(super) fn store(app: &App) -> Result<&Submissions, ApiError> {
     app.context
         .submissions
         .as_ref()
-        .ok_or_else(|| ApiError::busy("the node is still joining the subnet"))
+        .ok_or_else(|| ApiError::unavailable("the node is still joining the subnet"))
 }
 
 fn row_of(app: &App, state: &Ledger, id: &str) -> Result<(Uid, Submission), ApiError> {

@@ -213,7 +213,7 @@ pub(crate) async fn call(
             host.and_then(|host| host.hosted_track().or(TrackState::default_of(&state).name()));
         if let Some(hosted) = hosted.filter(|hosted| Some(*hosted) != track.name()) {
             let message = format!("this node hosts only the track {hosted}; see its host_track");
-            return Err(ApiError::busy(message).with_cause(&Code::LEADER_NOT_HOSTED));
+            return Err(ApiError::unavailable(message).with_cause(&Code::LEADER_NOT_HOSTED));
         }
         let LeaderAnswer { answer, submission, note, .. } =
             ask_leader(&*app.context.tasks, input, timeout).await?;
@@ -272,7 +272,7 @@ async fn ask_leader(
 fn api_error(NoAnswer { cause, message, .. }: NoAnswer) -> ApiError {
     let bad_gateway = |message| ApiError::new(StatusCode::BAD_GATEWAY, message);
     // A 503 with a code of its own has no `Retry-After`.
-    let lasting = |message, code| ApiError::busy(message).with_cause(code);
+    let lasting = |message, code| ApiError::unavailable(message).with_cause(code);
 
     match cause {
         NoAnswerCause::InvalidInput => {
@@ -329,7 +329,8 @@ pub(crate) async fn sample(
     let state = app.context.view.state();
     let track = find_track(&state, query.track.as_deref())?;
 
-    let none = |reason: &str| ApiError::busy(format!("no validator gave a sample: {reason}"));
+    let none =
+        |reason: &str| ApiError::unavailable(format!("no validator gave a sample: {reason}"));
     let sample = app.context.tasks.sample(number).await.map_err(|reason| none(&reason))?;
     let input = track_input(sample.input, track.name());
     let input = input

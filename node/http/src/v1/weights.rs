@@ -95,7 +95,9 @@ fn validator(now: &Snapshot) -> Result<Uid, ApiError> {
         return Err(ApiError::conflict(message).with_cause(&Code::WEIGHTS_NOT_EXTERNAL));
     }
     if now.behind.is_some() || now.joining.is_some() {
-        return Err(ApiError::busy("the node is catching up, so its metagraph is not current"));
+        return Err(ApiError::unavailable(
+            "the node is catching up, so its metagraph is not current",
+        ));
     }
     let is_member =
         |uid: &Uid| now.state.participant(*uid).is_some_and(|member| member.is_member());

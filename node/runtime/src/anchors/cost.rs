@@ -1,44 +1,32 @@
 //! Estimates what anchoring costs per day.
 
+use ganglion_api::types::DailyCost;
 use ganglion_chain::Survey;
-use serde::{Deserialize, Serialize};
 
 const DAY_MS: f64 = 86_400_000.0;
 /// The contract's gas for one epoch, and for several (`docs/MEASUREMENTS.md`).
 const EPOCH_GAS: f64 = 50_546.0;
 const RANGE_GAS: f64 = 73_104.0;
 
-/// The cost of a day's anchors for the node that pays. A slow chain gets fewer, larger anchors.
-#[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
-pub struct DailyCost {
-    /// The setting `anchor_every`.
-    pub every: u64,
-    /// Number of anchors.
-    pub anchors: f64,
-    /// Their gas, on an EVM chain.
-    pub gas: Option<f64>,
-    /// Their maximum fees at the current price, in whole units of `currency`.
-    pub fees_max: f64,
-    /// The symbol of the chain's currency, or `units`.
-    pub currency: String,
-}
+/// Returns `None` for the witness log.
+#[expect(clippy::cast_precision_loss, reason = "the values are estimates")]
+pub(super) fn per_day(
+    chain: &str,
+    every: u64,
+    epoch_ms: u64,
+    survey: &Survey,
+) -> Option<DailyCost> {
+    let anchors = DAY_MS / every.saturating_mul(epoch_ms).max(1) as f64;
+    let gas = if every == 1 { EPOCH_GAS } else { RANGE_GAS };
+    let (currency, decimals) = survey.unit;
 
-impl DailyCost {
-    /// Returns `None` for the witness log.
-    #[expect(clippy::cast_precision_loss, reason = "the values are estimates")]
-    pub(super) fn new(chain: &str, every: u64, epoch_ms: u64, survey: &Survey) -> Option<Self> {
-        let anchors = DAY_MS / every.saturating_mul(epoch_ms).max(1) as f64;
-        let gas = if every == 1 { EPOCH_GAS } else { RANGE_GAS };
-        let (currency, decimals) = survey.unit;
-
-        (!chain.starts_with("embedded")).then(|| Self {
-            every,
-            anchors,
-            gas: chain.starts_with("evm").then(|| (anchors * gas).round()),
-            fees_max: anchors * survey.price as f64 / 10_f64.powi(decimals.into()),
-            currency: currency.into(),
-        })
-    }
+    (!chain.starts_with("embedded")).then(|| DailyCost {
+        every,
+        anchors,
+        gas: chain.starts_with("evm").then(|| (anchors * gas).round()),
+        fees_max: anchors * survey.price as f64 / 10_f64.powi(decimals.into()),
+        currency: currency.into(),
+    })
 }
 
 #[cfg(test)]
@@ -51,7 +39,7 @@ mod tests {
         let survey =
             Survey { height: 0, finalized: 0, balance: None, price: 500, unit, warning: None };
         let cost = |chain, every, epoch_ms| {
-            let cost = DailyCost::new(chain, every, epoch_ms, &survey)?;
+            let cost = per_day(chain, every, epoch_ms, &survey)?;
             Some((cost.anchors, cost.gas, cost.fees_max))
         };
 

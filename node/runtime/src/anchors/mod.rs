@@ -22,6 +22,7 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use ganglion_api::types::AnchorStatus;
 use ganglion_chain::embedded::{Embedded, Entry, Reader};
 use ganglion_chain::outbox::{Cuts, Judged, Truth, judge};
 use ganglion_chain::{Anchor, AnchorError, CutHead, Reason, range_path};
@@ -33,10 +34,8 @@ use tokio::sync::mpsc;
 use crate::history::shared_reader::SharedReader;
 use crate::status::view::View;
 
-pub use cost::DailyCost;
 pub use exchange::{Exchange, WitnessLogs};
 pub use file::PaperFile;
-pub use status::{AnchorStatus, FlightSeen};
 pub use task::{Task, limit_publishers, stored_parked_reason};
 pub use trusted::open_for_reading;
 
@@ -243,7 +242,7 @@ pub fn start(
 
     let cuts = StoredCuts(store.clone());
     let (orders, receiver) = mpsc::channel(ORDERS);
-    let status = Arc::new(RwLock::new(AnchorStatus::of(anchor.as_ref())));
+    let status = Arc::new(RwLock::new(status::initial(anchor.as_ref())));
     let outbox = task::open(&dir, anchor.as_ref(), &store, config)?;
     let settled = lookup::Settled::default();
     let anchors = Anchors { status, orders, anchor, settled, witness, cuts, subnet };

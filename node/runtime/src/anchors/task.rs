@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
+use ganglion_api::types::AnchorStatus;
 use ganglion_base::units::now_ms;
 use ganglion_chain::outbox::{
     Continuity, Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, ResetWatch,
@@ -18,7 +19,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::budget::Budget;
 use super::lookup::Settled;
-use super::{AnchorStatus, Anchors, DailyCost, Order, PaperFile, StartError, StoredCuts};
+use super::{Anchors, Order, PaperFile, StartError, StoredCuts};
 use crate::history::shared_reader::SharedReader;
 use crate::status::view::View;
 
@@ -292,8 +293,8 @@ impl Task {
             notices
                 .iter()
                 .filter(|notice| !is_reported(notice))
-                .for_each(|notice| status.report(notice));
-            status.refresh(&self.outbox, self.rank);
+                .for_each(|notice| super::status::report(status, notice));
+            super::status::refresh(status, &self.outbox, self.rank);
             status.budget_left = left;
             status.rate_limited = self.anchor.is_rate_limited();
         });
@@ -376,7 +377,9 @@ impl Task {
                 let need = Budget::price(prepared, replaces);
                 if !budget.charge(now, prepared.id, need)? {
                     let have = budget.left(now);
-                    self.update_status(|status| status.report_over_budget(have, need));
+                    self.update_status(|status| {
+                        super::status::report_over_budget(status, have, need)
+                    });
                     return Ok(Reply::Prepared(Err(AnchorError::Funds { have, need })));
                 }
                 self.update_status(|status| status.over_budget = false);
@@ -454,8 +457,8 @@ impl Task {
         let epoch_ms = self.view.state().timing().epoch_ms;
         match survey {
             Ok(survey) => self.update_status(|status| {
-                status.surveyed(&survey);
-                status.per_day = DailyCost::new(&status.chain, every, epoch_ms, &survey);
+                super::status::surveyed(status, &survey);
+                status.per_day = super::cost::per_day(&status.chain, every, epoch_ms, &survey);
             }),
             Err(error) => self.update_status(|status| status.warning = Some(error.to_string())),
         }

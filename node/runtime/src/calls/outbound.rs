@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
+use ganglion_api::states::NodeRole;
 use ganglion_gateway::budget::{Budget, FREE_BYTES, Held};
 use ganglion_gateway::wire::{Failure, SILENCE};
 use ganglion_gateway::{Link, Miner, Node, Subnet, Track};
@@ -93,7 +94,7 @@ impl CallState {
             params,
             callers: Callers::of(state),
             refusal: super::serving::refusal(state, &now.hotkey),
-            is_validator: now.role() == Role::Validator.name(),
+            is_validator: now.role() == NodeRole::Validator,
         }
     }
 }

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use ganglion_api::states::NodeRole;
 use ganglion_api::types::TaskAnswer;
 use ganglion_api::{LeaderAnswer, NoAnswer, NoAnswerCause};
 use ganglion_base::units::now_ms;
@@ -182,7 +183,7 @@ impl Host {
 
     fn require_own_card(&self, state: &State) -> Result<(), String> {
         let rules = state.hyperparameters().extensions.competition;
-        let is_validator = self.view.read(|now| now.role()) == Role::Validator.name();
+        let is_validator = self.view.read(|now| now.role()) == NodeRole::Validator;
         if is_validator && rules.is_some_and(|rules| rules.gpu_memory_bytes > 0) {
             return Err(SHARED_CARD.into());
         }

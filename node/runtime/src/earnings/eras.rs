@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_api::{StatementPage, StatementPeriod};
+use ganglion_api::{StatementPage, StatementPeriod, StatementQuery};
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{State, WHOLE_SHARE};
 use ganglion_persist::Rows;
 use ganglion_types::history::{EraRow, PayRow};
 use ganglion_types::{Coldkey, hex};
 
-use super::{PAGE_ROWS, Selection, Sums, period};
+use super::{PAGE_ROWS, Sums, period};
 use crate::history::read_error::ReadError;
 use crate::history::sources::{Sources, decode_pay};
 
@@ -19,7 +19,7 @@ const PAGE_TIME: Duration = Duration::from_secs(2);
 pub(super) fn read_page(
     sources: &mut Sources<'_>,
     state: &State,
-    selection: &Selection,
+    selection: &StatementQuery,
 ) -> Result<StatementPage, ReadError> {
     let began = Instant::now();
     let (period, eras) = resolve(state, selection)?;
@@ -52,7 +52,7 @@ pub(super) fn read_page(
 /// thus move back to the start of their era, so consecutive periods count every era once.
 fn resolve(
     state: &State,
-    selection: &Selection,
+    selection: &StatementQuery,
 ) -> Result<(StatementPeriod, Vec<EraRow>), ReadError> {
     let times = period::times(state, selection.from_ms, selection.to_ms)?;
     let refuse = |message: String| ReadError::NoEra(message);

@@ -12,14 +12,12 @@ use std::collections::BTreeMap;
 use ganglion_api::competition::DisplayName;
 use ganglion_api::types::Amount;
 use ganglion_api::{
-    StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
+    StatementPage, StatementPeriod, StatementQuery, StatementRow, StatementTotals, UnsettledEpochs,
 };
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, TrackState};
 use ganglion_storage::Reader;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Coldkey, Epoch};
-use serde::Deserialize;
-use utoipa::IntoParams;
 
 use self::back_pay::Fallback;
 use self::payments::{Payments, paid_to_owner};
@@ -31,33 +29,11 @@ const PAGE_EPOCHS: u64 = 256;
 /// A page ends early once its epochs have this many result rows.
 const PAGE_ROWS: usize = 16_384;
 
-/// Selects a page of a statement.
-#[derive(Debug, Deserialize, IntoParams)]
-#[serde(deny_unknown_fields)]
-#[into_params(parameter_in = Query)]
-pub struct Selection {
-    /// The start of the period; by default just after genesis.
-    pub from_ms: Option<u64>,
-    /// The end of the period, exclusive; by default just after the last cut.
-    pub to_ms: Option<u64>,
-    /// A prize for the whole period, in billionths.
-    pub pool_rao: Option<u64>,
-    /// The previous page's `next`. It requires `to_ms`.
-    pub page: Option<u64>,
-    /// Counts the whole eras that end in the period, which works at any age. Needs rules 3 or
-    /// later.
-    pub eras: Option<bool>,
-    /// Gives each epoch's prize to the last winner that had been submitted by then. Needs a
-    /// competition under rules 5 with `payout.shares = [1]`, and all results since the period.
-    /// Once the subnet has rules 6, other epochs follow the ledger's pay.
-    pub from_submission: Option<bool>,
-}
-
 /// Reads a page of a statement.
 pub fn statement(
     sources: &mut Sources<'_>,
     state: &Ledger,
-    selection: &Selection,
+    selection: &StatementQuery,
 ) -> Result<StatementPage, ReadError> {
     if selection.eras == Some(true) {
         return eras::read_page(sources, state, selection);
@@ -68,7 +44,7 @@ pub fn statement(
 fn read_page(
     reader: &Reader,
     state: &Ledger,
-    selection: &Selection,
+    selection: &StatementQuery,
 ) -> Result<StatementPage, ReadError> {
     let period = period::resolve(reader, state, selection.from_ms, selection.to_ms)?;
     let epochs = period.first_epoch..period.first_epoch + period.epochs;

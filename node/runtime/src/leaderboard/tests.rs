@@ -1,9 +1,9 @@
 //! Tests of cards and the history, with nodes on a loopback network. Each test closes the ledger's
 //! epochs itself.
 
-use ganglion_api::ranking::{self, ProgressPoint, Ranking};
+use ganglion_api::ranking::{ProgressPoint, Ranking};
 use ganglion_api::scoreboard::MetricValue;
-use ganglion_api::{EntryId, Medians};
+use ganglion_api::{EntryId, Medians, Reported, ranking};
 use ganglion_consensus::ledger::{EpochResult, ResultHeader};
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_subnet::MinerScore;

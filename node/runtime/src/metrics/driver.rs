@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::agreement::TimerKind;
 use ganglion_consensus::ledger::{ResultRow, State};
-use ganglion_subnet::{Certified, Disagreement, Rejection, Spoken, SyncProgress};
+use ganglion_subnet::{Certified, Disagreement, Phase, Rejection, Spoken, SyncProgress};
 use ganglion_types::{Epoch, Hotkey, Role};
 use metrics::{counter, gauge, histogram};
 
@@ -140,17 +140,17 @@ impl DriverMetrics {
     }
 
     /// Records the start of a phase of the epoch `closing`.
-    pub fn phase(&self, closing: Epoch, phase: &'static str) {
+    pub fn phase(&self, closing: Epoch, phase: Phase) {
         gauge!(CLOSING).set(float64(closing.get()));
         let now = Instant::now();
         let mut last = self.phase.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((name, since)) = last.replace((phase, now)) {
+        if let Some((name, since)) = last.replace((phase.name(), now)) {
             histogram!(PHASE_SECONDS, "phase" => name).record(now.duration_since(since));
         }
         for name in PHASES {
-            gauge!(PHASE, "phase" => name).set(if name == phase { 1.0 } else { 0.0 });
+            gauge!(PHASE, "phase" => name).set(if name == phase.name() { 1.0 } else { 0.0 });
         }
-        if phase == "window" {
+        if phase == Phase::Window {
             gauge!(ROUND).set(0.0);
         }
     }
@@ -346,8 +346,8 @@ mod tests {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || {
             let driver = DriverMetrics::default();
-            driver.phase(Epoch::new(4), "window");
-            driver.phase(Epoch::new(4), "lists");
+            driver.phase(Epoch::new(4), Phase::Window);
+            driver.phase(Epoch::new(4), Phase::Lists);
             driver.item(Some("weights"), Some("stale"));
             driver.item(None, None);
         });

@@ -1,5 +1,6 @@
 //! Node status metrics, sampled at each scrape so that they are never stale.
 
+use ganglion_api::states::Phase;
 use ganglion_consensus::ledger::Participant;
 use ganglion_types::Role;
 use metrics::gauge;
@@ -38,11 +39,11 @@ pub(super) fn record(now: &Snapshot, ready: bool) {
     gauge!(FORKS).set(float(now.forks.len()));
     gauge!(SYNC_LEFT).set(float64(epochs_left(now)));
     // A joining node has only the genesis state, so the remaining gauges would be misleading.
-    if now.phase == "joining" {
+    if now.phase == Phase::Joining {
         return;
     }
     for role in ROLES {
-        gauge!(ROLE, "role" => role).set(flag(role == now.role()));
+        gauge!(ROLE, "role" => role).set(flag(role == now.role().name()));
     }
     gauge!(OWN_UID).set(now.uid().map_or(-1.0, |uid| f64::from(uid.get())));
     let own = now.uid().and_then(|uid| state.participant(uid));
@@ -94,7 +95,7 @@ mod tests {
     fn reports_epochs_left_when_stranded_and_no_stake_while_joining() {
         let view = View::new(hotkey(1), genesis(true));
         let stranded = Stranded { next: Epoch::new(1), oldest: Epoch::new(40) };
-        view.update(|view| (view.stranded, view.phase) = (Some(stranded), "joining"));
+        view.update(|view| (view.stranded, view.phase) = (Some(stranded), Phase::Joining));
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || record(&view.now(), false));
         let text = recorder.handle().render();

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ganglion_api::states::Reach;
 use ganglion_p2p as p2p;
 use ganglion_types::Hotkey;
 
@@ -48,9 +49,9 @@ pub trait Network: Send + Sync {
     fn unconnectable(&self) -> Vec<Hotkey> {
         Vec::new()
     }
-    /// Returns this node's reachability: `unknown`, `public` or `behind_nat`.
-    fn reach(&self) -> &'static str {
-        "unknown"
+    /// Returns this node's reachability.
+    fn reach(&self) -> Reach {
+        Reach::Unknown
     }
     /// Returns libp2p's own metrics.
     fn metrics(&self) -> Vec<p2p::Libp2pMetric> {
@@ -106,8 +107,8 @@ impl Network for p2p::Handle {
         self.unconnectable()
     }
 
-    fn reach(&self) -> &'static str {
-        Self::reach(self).name()
+    fn reach(&self) -> Reach {
+        Reach::named(Self::reach(self).name())
     }
 
     fn metrics(&self) -> Vec<p2p::Libp2pMetric> {

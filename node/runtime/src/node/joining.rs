@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use ganglion_api::states::Phase;
 use ganglion_api::types::TaskAnswers;
 use ganglion_api::{AskMiners, NoAnswer, NoAnswerCause};
 use ganglion_consensus::ledger::State;
@@ -89,7 +90,7 @@ impl Joining<'_> {
     ) -> Result<Option<StartingPoint>, NodeError> {
         let genesis = State::genesis(Arc::clone(self.manifest));
         let view = View::new(self.me, genesis.map_err(|_| JoinError::Manifest)?);
-        view.update(|view| view.phase = "joining");
+        view.update(|view| view.phase = Phase::Joining);
 
         let reader = self.store.reader().clone();
         let context = context(view.clone(), reader, self.network.clone(), self.metrics);

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade, SubnetPackages};
+use ganglion_api::states::Confinement;
 use ganglion_api::submissions::Holding;
 use ganglion_package::{AllowList, describe};
 use ganglion_types::Digest;
@@ -26,7 +27,7 @@ fn status(policy: &PolicyInputs<'_>, allowed: &AllowList, id: PackageId) -> Pack
     status.problem = progress.failure.clone().or_else(|| progress.transfer_problem.clone());
     if let Some(project) = &progress.project {
         describe(&mut status, project);
-        status.confinement = Some(allowed.enforcement(project.confined).name().into());
+        status.confinement = Some(Confinement::named(allowed.enforcement(project.confined).name()));
     }
     status
 }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use ganglion_api::states::NodeRole;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_consensus::ledger::State;
@@ -33,7 +34,7 @@ impl Packages {
             sleep(POLL_EVERY).await;
             let state = self.0.view.state();
             let is_bound = state.hyperparameters().active_marking().is_some_and(|it| it.enforce)
-                && self.0.view.read(|now| now.role()) == Role::Validator.name();
+                && self.0.view.read(|now| now.role()) == NodeRole::Validator;
             let task = is_bound.then(|| (state.task_params().cloned(), state.tracks().clone()));
             if task == compared {
                 continue;

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use backon::{ExponentialBuilder, Retryable as _};
+use ganglion_api::states::NodeRole;
 use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_base::units::now_ms;
@@ -306,7 +307,7 @@ impl Packages {
         installed.variables_advice().inspect(|advice| tracing::info!(target: LOG, "{advice}"));
 
         let state = self.0.view.state();
-        let is_validator = self.0.view.read(|now| now.role()) == Role::Validator.name();
+        let is_validator = self.0.view.read(|now| now.role()) == NodeRole::Validator;
         let runs_submissions = self.0.hosts_leader || is_validator;
         // Check only the current package: an upgrade's runner may depend on params that are not in
         // force yet.

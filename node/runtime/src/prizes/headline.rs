@@ -82,7 +82,7 @@ mod tests {
         let lies = [inflated, invented];
         assert_eq!(headline_of(&[(2, &lies)], None), None);
         let listed = prizes_report(&state_with(&[(2, &lies)]), None, DAY).prizes;
-        assert_eq!((&listed[0].state[..], &listed[0].remaining), ("unconfirmed", &None));
+        assert_eq!((listed[0].state.name(), &listed[0].remaining), ("unconfirmed", &None));
 
         let real = headline_of(&[(1, &[OFFER]), (2, &lies)], None).unwrap();
         assert_eq!((real.remaining.as_deref(), real.checked), (Some("6960"), false));
@@ -94,7 +94,7 @@ mod tests {
         let ended = [Offer { ends_at: DAY, ..OFFER }];
         for (node, state) in [(1, "ended"), (2, "unconfirmed")] {
             let listed = prizes_report(&state_with(&[(node, &ended)]), None, DAY).prizes;
-            assert_eq!(listed[0].state, state);
+            assert_eq!(listed[0].state.name(), state);
             assert!(listed[0].offer.contains(&format!("; {state}")), "{listed:?}");
         }
     }

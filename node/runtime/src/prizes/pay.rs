@@ -275,7 +275,7 @@ fn describe(
         chain_id: prize.chain_id,
         title: format!("{} on {}", token.amount(prize.offer.amount), chain_text(prize.chain_id)),
         token_text: token.text(),
-        state: prize.shown_phase(now).name().into(),
+        state: prize.shown_phase(now).state(),
         checked: prize.reading.is_some(),
         confirmed: prize.is_confirmed(),
         paid: paid.map(exact),

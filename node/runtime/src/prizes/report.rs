@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use ganglion_api::states::PrizeState;
 use ganglion_api::{PrizeFit, PrizeRow, PrizesReport, RefereeRow, private_epochs};
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_chain::prize::{Summary, show_tokens};
@@ -67,14 +68,14 @@ impl Phase {
         }
     }
 
-    /// Returns its name in the API.
-    pub(super) const fn name(self) -> &'static str {
+    /// Returns what the API shows.
+    pub(super) const fn state(self) -> PrizeState {
         match self {
-            Self::Ended => "ended",
-            Self::Unfunded => "unfunded",
-            Self::Unconfirmed => "unconfirmed",
-            Self::Withdrawable => "withdrawable",
-            Self::Committed(_) => "committed",
+            Self::Ended => PrizeState::Ended,
+            Self::Unfunded => PrizeState::Unfunded,
+            Self::Unconfirmed => PrizeState::Unconfirmed,
+            Self::Withdrawable => PrizeState::Withdrawable,
+            Self::Committed(_) => PrizeState::Committed,
         }
     }
 
@@ -242,7 +243,7 @@ impl Listed<'_> {
             offer: offer_text(&offer, chain_id, now, self.is_confirmed()),
             source,
             headline,
-            state: phase.name().into(),
+            state: phase.state(),
             state_text: phase.text(&offer),
             confirmed: self.is_confirmed(),
             stopped: offer.is_stopped(),

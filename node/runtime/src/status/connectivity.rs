@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_api::condition::{Connectivity, UnreachablePeer};
+use ganglion_api::states::{NodeRole, Reach};
 use ganglion_api::types::Status;
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Hotkey, Role};
@@ -40,17 +41,17 @@ fn counterparts(state: &State, me: &Hotkey, hotkeys: &[Hotkey]) -> Vec<Unreachab
     let listed = listed.map(|(uid, other)| UnreachablePeer {
         hotkey: other.hotkey.to_string(),
         uid: uid.get(),
-        role: other.role.name().into(),
+        role: other.role.into(),
     });
     listed.collect()
 }
 
 /// Sets the gauge of unreachable participants.
 pub fn record_connectivity(connectivity: &Connectivity) {
-    for role in [Role::Validator.name(), Role::Miner.name()] {
-        let count = connectivity.unreachable.iter().filter(|peer| peer.role == role).count();
+    for role in [Role::Validator, Role::Miner] {
+        let count = connectivity.unreachable.iter().filter(|peer| peer.role == role.into()).count();
         let count = u32::try_from(count).unwrap_or(u32::MAX);
-        metrics::gauge!("ganglion_unreachable_participants", "role" => role).set(count);
+        metrics::gauge!("ganglion_unreachable_participants", "role" => role.name()).set(count);
     }
 }
 
@@ -58,8 +59,8 @@ pub fn record_connectivity(connectivity: &Connectivity) {
 #[must_use]
 pub fn reached_text(report: &Status) -> Option<String> {
     let network = report.network.as_ref()?;
-    let direct = match (network.confirmed.as_slice(), report.reach.as_str()) {
-        ([], "public") => Some("directly".to_owned()),
+    let direct = match (network.confirmed.as_slice(), &report.reach) {
+        ([], Reach::Public) => Some("directly".to_owned()),
         ([], _) => None,
         (addresses, _) => Some(format!("directly at {}", addresses.join(" and "))),
     };
@@ -82,7 +83,7 @@ pub fn reached_text(report: &Status) -> Option<String> {
 #[must_use]
 pub fn unreachable_text(report: &Status) -> Option<String> {
     let unreachable = &report.network.as_ref()?.unreachable;
-    let of_role = |role: &str| {
+    let of_role = |role: NodeRole| {
         let peers = unreachable.iter().filter(|peer| peer.role == role);
         let uids: Vec<String> = peers.map(|peer| peer.uid.to_string()).collect();
         let listed = uids[..uids.len().min(LISTED_MAX)].join(", ");
@@ -93,7 +94,8 @@ pub fn unreachable_text(report: &Status) -> Option<String> {
             all => Some(format!("{role} uids {listed} and {} more", all - LISTED_MAX)),
         }
     };
-    let parts: Vec<String> = ["validator", "miner"].into_iter().filter_map(of_role).collect();
+    let parts: Vec<String> =
+        [NodeRole::Validator, NodeRole::Miner].into_iter().filter_map(of_role).collect();
     (!parts.is_empty()).then(|| parts.join("; "))
 }
 
@@ -109,7 +111,7 @@ mod tests {
         let roles_missed_by = |role| {
             let (_, me) = state.participants().find(|(_, me)| me.role == role).unwrap();
             let missed = counterparts(&state, &me.hotkey, &everyone);
-            missed.into_iter().map(|peer| peer.role).collect::<BTreeSet<_>>()
+            missed.into_iter().map(|peer| peer.role.to_string()).collect::<BTreeSet<_>>()
         };
         assert_eq!(roles_missed_by(Role::Miner), ["validator".to_owned()].into());
         assert_eq!(roles_missed_by(Role::Validator).len(), 2);

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
+use ganglion_api::states::{NodeRole, Phase};
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_persist::snapshots::join::Joining;
 use ganglion_subnet::close::SigningState;
@@ -60,7 +61,7 @@ pub struct Snapshot {
     /// This node's hotkey.
     pub hotkey: Hotkey,
     /// The current phase, such as `waiting`, `window`, `lists`, `agreement` or `catching_up`.
-    pub phase: &'static str,
+    pub phase: Phase,
     /// When the open epoch's window closes.
     pub deadline: Option<Instant>,
     /// The current agreement round, once agreement has started.
@@ -146,7 +147,7 @@ impl View {
             result: None,
             recent: BTreeMap::new(),
             hotkey,
-            phase: "waiting",
+            phase: Phase::Waiting,
             deadline: None,
             round: None,
             signing: false,
@@ -298,10 +299,10 @@ impl Snapshot {
 
     /// Returns this node's role: `validator`, `miner` or `observer`.
     #[must_use]
-    pub fn role(&self) -> &'static str {
+    pub fn role(&self) -> NodeRole {
         self.uid()
             .and_then(|uid| self.state.participant(uid))
-            .map_or("observer", |member| member.role.name())
+            .map_or(NodeRole::Observer, |member| member.role.into())
     }
 }
 

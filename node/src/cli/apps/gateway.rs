@@ -8,13 +8,13 @@ use ganglion_consensus::ledger::{GATEWAYS_MAX, GATEWAYS_RECORD};
 use ganglion_types::Operation;
 use serde_json::json;
 
-use crate::cli::Global;
 use crate::cli::common::address;
 use crate::cli::common::api::{ApiArgs, Rows, short, short_units};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::balances;
-use crate::cli::wallet::sending::{SendArgs, Sender, unless_busy};
+use crate::cli::wallet::sending::{SendArgs, Sender};
+use crate::cli::{Global, output};
 use crate::units::show_millionths;
 
 #[derive(Debug, Subcommand)]
@@ -65,7 +65,7 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
     let named: Vec<String> = named.collect::<Result<_, Failure>>()?;
     let sender = Sender::new(global, &args.send)?;
     let (signer, row) = sender.hotkey(args.hotkey.as_ref().unwrap_or(&sender.status.hotkey))?;
-    let now: Gateways = unless_busy(|| sender.client.get("/v1/gateways"))?;
+    let now = sender.client.gateways()?;
     let Some(own) = now.validators.iter().find(|validator| validator.uid == row.uid) else {
         let message = format!("uid {} is not a validator, so it cannot have gateways", row.uid);
         return Err(Failure::check(Code::USAGE, message)
@@ -116,11 +116,9 @@ fn percent(all: &Gateways) -> String {
 fn list(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     let client = api.client(global)?;
     let freshness = Freshness::of(&client);
-    let all: Gateways = client.get("/v1/gateways")?;
+    let all = client.gateways()?;
     if global.json {
-        let mut value = json!(all);
-        value["schema"] = "ganglion/gateways/1".into();
-        return freshness.print_json(value);
+        return freshness.print_json(&output::tagged("ganglion/gateways/1", all));
     }
     if all.least_stake_millionths == 0 {
         return freshness.print("Miners serve everybody: serving.least_stake is 0.\n");

@@ -14,7 +14,7 @@ use serde_json::{Map, Value};
 
 use super::task_input;
 use crate::api::Client;
-use crate::api::types::{Status, TaskFailure, TaskSample};
+use crate::api::types::TaskFailure;
 use crate::cli::common::api::{ApiArgs, Rows, short, with_hint};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::subnet::tracks;
@@ -186,7 +186,7 @@ fn call(client: &Client, args: &SubmitArgs, input: &RawValue) -> Result<Answers,
         Call { input, miners: args.miners, timeout_ms: args.timeout, track, omit_output: true };
     let timeout = Duration::from_millis(args.timeout) + TIMEOUT_MARGIN;
     let began = Instant::now();
-    let mut answers: Answers = client.post("/v1/tasks", &call, Some(timeout)).map_err(|error| {
+    let mut answers: Answers = client.within(timeout).call_task(&call).map_err(|error| {
         if error.status() == Some(400) {
             return with_hint(
                 error,
@@ -230,7 +230,7 @@ fn submit_sample(
     args: &SubmitArgs,
     number: Option<usize>,
 ) -> Result<(), Failure> {
-    let status: Status = client.get("/v1/status")?;
+    let status = client.status()?;
     let Some(pack) = models::pack(&status.task) else {
         return submit_validator_sample(global, client, args, number);
     };
@@ -254,12 +254,13 @@ fn submit_validator_sample(
         Some(number) => u32::try_from(number).unwrap_or(u32::MAX),
         None => getrandom::u32().map_err(no_randomness)?,
     };
-    let track = args.track.as_ref().map_or_default(|name| format!("&track={name}"));
-    let path = format!("/v1/tasks/sample?number={requested}{track}");
-    let sample: TaskSample = client.get(&path).map_err(|error| match error.status() {
-        Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
-        _ => error.into(),
-    })?;
+    let sample =
+        client.sample_task(Some(requested), args.track.as_deref()).map_err(|error| match error
+            .status()
+        {
+            Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
+            _ => error.into(),
+        })?;
     if let Some(number) = number
         && requested >= sample.count
     {

@@ -5,6 +5,7 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::Path;
 
+use ganglion_api::ApiError;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
@@ -12,8 +13,6 @@ use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 
 use super::progress::ProgressLine;
-use crate::api::Client;
-use crate::cli::wallet::sending::unless_busy;
 use crate::units::show_bytes;
 
 /// Maximum number of included files, and of excluded files, listed before publishing.
@@ -93,8 +92,7 @@ fn move_to_output(dir: &Path, output: &Path) -> io::Result<()> {
 
 /// The archive as a stream of verified parts.
 pub(crate) struct Parts<'a> {
-    client: &'a Client,
-    route: &'a str,
+    fetch: &'a dyn Fn(u32) -> Result<Vec<u8>, ApiError>,
     index: &'a SubmissionIndex,
     mismatch: fn() -> Failure,
     next: u32,
@@ -105,14 +103,12 @@ pub(crate) struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     pub(crate) fn new(
-        client: &'a Client,
-        route: &'a str,
+        fetch: &'a dyn Fn(u32) -> Result<Vec<u8>, ApiError>,
         index: &'a SubmissionIndex,
         mismatch: fn() -> Failure,
     ) -> Self {
         Self {
-            client,
-            route,
+            fetch,
             index,
             mismatch,
             next: 0,
@@ -130,8 +126,7 @@ impl<'a> Parts<'a> {
             show_bytes(done),
             show_bytes(size)
         ));
-        let route = format!("{}/parts/{}", self.route, self.next);
-        let part = unless_busy(|| self.client.get_bytes(&route, PART_BYTES))?;
+        let part = (self.fetch)(self.next)?;
         if !self.index.verifies(self.next, &part) {
             return Err((self.mismatch)());
         }

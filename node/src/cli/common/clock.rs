@@ -21,7 +21,7 @@ impl EpochClock {
     }
 
     pub(crate) fn now(client: &Client) -> Result<Self, Failure> {
-        Ok(Self::of(&client.get("/v1/status")?))
+        Ok(Self::of(&client.status()?))
     }
 
     /// The whole epochs until `epoch` begins, counting the present one.

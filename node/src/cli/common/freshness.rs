@@ -1,6 +1,8 @@
 //! Marks figures that come from a node which is not up to date.
 
-use serde_json::Value;
+use ganglion_api::states::Phase;
+use ganglion_api::types::Status;
+use serde::Serialize;
 
 use crate::api::Client;
 use crate::cli::exit::Failure;
@@ -19,11 +21,11 @@ impl Freshness {
     /// Queries the node's status. Errors are ignored, because the request for the figures will
     /// report them.
     pub(crate) fn of(client: &Client) -> Self {
-        client.get_value("/v1/status").map_or_default(|status| Self::from_status(&status))
+        client.status().map_or_default(|status| Self::from_status(&status))
     }
 
-    pub(crate) fn from_status(status: &Value) -> Self {
-        Self { cause: cause(status), epoch: status["epoch"].as_u64().unwrap_or_default() }
+    pub(crate) fn from_status(status: &Status) -> Self {
+        Self { cause: cause(status), epoch: status.epoch }
     }
 
     /// Sets the epoch that the figures belong to, which may be later than the status's epoch.
@@ -59,8 +61,9 @@ impl Freshness {
     }
 
     /// Prints figures as JSON. An object gains `"current": false` if there is a warning.
-    pub(crate) fn print_json(&self, mut value: Value) -> Result<(), Failure> {
+    pub(crate) fn print_json(&self, report: &impl Serialize) -> Result<(), Failure> {
         self.warn();
+        let mut value = output::to_value(report)?;
         if let (Some(fields), Some(_)) = (value.as_object_mut(), &self.cause) {
             fields.insert("current".into(), false.into());
         }
@@ -68,36 +71,31 @@ impl Freshness {
     }
 }
 
-fn cause(status: &Value) -> Option<String> {
-    if status["current"] == true {
-        return None;
-    }
-    let is_joining = status["phase"] == "joining" || status["joining"].is_object();
-    Some(match status["behind"].as_u64() {
+fn cause(status: &Status) -> Option<String> {
+    let is_joining = status.phase == Phase::Joining || status.joining.is_some();
+    Some(match status.behind {
+        _ if status.current => return None,
         _ if is_joining => "is still joining from a snapshot".into(),
         Some(best) => format!("is still syncing, up to epoch {best}"),
-        None if status["phase"] == "catching_up" => "is still syncing".into(),
-        None if status["current"] == false => "is out of contact with its subnet".to_owned(),
-        None => return None,
+        None if status.phase == Phase::CatchingUp => "is still syncing".into(),
+        None => "is out of contact with its subnet".into(),
     })
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
     fn warns_unless_node_is_synced() {
-        let warning = |status: &Value| Freshness::from_status(status).warning();
-        assert_eq!(warning(&json!({"epoch": 7, "phase": "window", "behind": null})), None);
-        assert_eq!(warning(&json!({"epoch": 7, "current": true, "behind": 8})), None);
+        let warning = |status: &Status| Freshness::from_status(status).warning();
+        let status = |phase, behind| Status { epoch: 7, phase, behind, ..Status::default() };
+        assert_eq!(warning(&Status { current: true, ..status(Phase::Window, Some(8)) }), None);
         for (status, cause) in [
-            (json!({"epoch": 7, "behind": 90}), "up to epoch 90"),
-            (json!({"epoch": 7, "phase": "catching_up"}), "syncing"),
-            (json!({"epoch": 7, "phase": "joining", "behind": 90}), "snapshot"),
-            (json!({"epoch": 7, "current": false}), "out of contact"),
+            (status(Phase::Window, Some(90)), "up to epoch 90"),
+            (status(Phase::CatchingUp, None), "syncing"),
+            (status(Phase::Joining, Some(90)), "snapshot"),
+            (status(Phase::Window, None), "out of contact"),
         ] {
             let text = warning(&status).unwrap();
             assert!(text.contains(cause) && text.contains("as of epoch 7"), "{text}");

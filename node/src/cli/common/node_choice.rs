@@ -9,7 +9,6 @@ use ganglion_storage::{DirectoryLock, Holder};
 use super::api::ApiArgs;
 use super::local_nodes::{self, LocalNode};
 use crate::api::Client;
-use crate::api::types::Status;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::cli::join::nodes::{DEFAULT_NAME, fallback_name};
@@ -92,7 +91,7 @@ pub(super) fn require_own_answer(config: &Config, address: SocketAddr) -> Result
 
     // The address may be a tunnel to the same node on another machine. If nothing answers, the
     // command's own request reports that.
-    let Ok(status) = Client::new(&address.to_string())?.get::<Status>("/v1/status") else {
+    let Ok(status) = Client::new(&address.to_string())?.status() else {
         return Ok(());
     };
     let own = LocalNode::new(String::new(), config.clone(), manifest::load(&config.manifest).ok());

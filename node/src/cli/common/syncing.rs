@@ -4,12 +4,10 @@ use std::time::{Duration, Instant};
 
 use ganglion_api::types::Status;
 use ganglion_base::pause;
-use serde_json::Value;
 
 use super::progress::ProgressLine;
 use crate::api::Client;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::units::show_bytes;
 
@@ -37,20 +35,19 @@ pub(crate) fn progress(report: &Status) -> Option<String> {
 }
 
 /// Waits until the node has synced or has stalled for [`STALL_MAX`], and returns its status.
-pub(crate) fn synced_status(client: &Client) -> Result<Value, Failure> {
+pub(crate) fn synced_status(client: &Client) -> Result<Status, Failure> {
     let mut line = ProgressLine::new();
     let mut last = None;
     let mut progressed = Instant::now();
     loop {
-        let value = unless_busy(|| client.get_value("/v1/status"))?;
-        let report: Status = client.typed(value.clone())?;
+        let report = client.status()?;
         let reached = (report.epoch, report.joining.as_ref().map(|join| (join.cut, join.bytes)));
         if last.replace(reached) != Some(reached) {
             progressed = Instant::now();
         }
         match progress(&report) {
             Some(text) if progressed.elapsed() < STALL_MAX => line.show(&text),
-            _ => return Ok(value),
+            _ => return Ok(report),
         }
         pause(PAUSE);
     }

@@ -4,8 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use ganglion_api::package::SubnetPackages;
-use ganglion_api::seats::Seats;
+use ganglion_api::states::NodeRole;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::shell_word;
 use ganglion_base::pause;
@@ -23,7 +22,6 @@ use ganglion_types::{Digest, Manifest};
 use ganglion_worker::{Enforcement, Program};
 
 use crate::api::Client;
-use crate::api::types::Status;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
@@ -97,8 +95,7 @@ impl Joined {
 
     /// Returns the track of the node's miner, if the node is running.
     pub(crate) fn track(&self) -> Option<String> {
-        let status: serde_json::Value = self.client.as_ref()?.get("/v1/status").ok()?;
-        Some(status["track"]["name"].as_str()?.into())
+        Some(self.client.as_ref()?.status().ok()?.track?.name)
     }
 
     /// Fills in options that no flag set, first from the node's settings and then from the package.
@@ -160,7 +157,7 @@ impl Joined {
 
     /// Returns the number of validators that send tasks, if the node is running.
     pub(super) fn validators(&self) -> Option<u32> {
-        let seats: Seats = self.client.as_ref()?.get("/v1/seats").ok()?;
+        let seats = self.client.as_ref()?.seats().ok()?;
         u32::try_from(seats.seats.iter().filter(|seat| seat.seated).count().max(1)).ok()
     }
 
@@ -188,8 +185,9 @@ impl Joined {
     /// Warns if this validator's test set does not fit an upgrade, which runs on the stand-in
     /// anyway.
     pub(crate) fn warn_of_unfit_data(&self, upgrade: &Project) {
-        let status = self.client.as_ref().and_then(|it| it.get::<Status>("/v1/status").ok());
-        if upgrade.public_data.is_none() || status.is_some_and(|it| it.role != "validator") {
+        let status = self.client.as_ref().and_then(|it| it.status().ok());
+        if upgrade.public_data.is_none() || status.is_some_and(|it| it.role != NodeRole::Validator)
+        {
             return;
         }
         let data = read_test_data(&Host::of(&self.config));
@@ -295,7 +293,7 @@ fn is_allowed_by_node(client: &Client, digest: &str) -> bool {
         if attempt > 0 {
             pause(Duration::from_secs(1));
         }
-        let current = client.get::<SubnetPackages>("/v1/package").ok().and_then(|all| all.current);
+        let current = client.package().ok().and_then(|all| all.current);
         current.is_some_and(|package| package.allowed && package.digest == digest)
     })
 }

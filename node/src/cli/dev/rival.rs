@@ -105,8 +105,7 @@ impl RivalArgs {
 }
 
 fn board_of(client: &Client, track: Option<&str>) -> Result<Leaderboard, Failure> {
-    let query = track.map_or_default(|name| format!("?track={name}"));
-    Ok(client.get(&format!("/v1/competition{query}"))?)
+    Ok(client.competition(track)?)
 }
 
 impl Leaders {

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_api::package::PackageStatus;
+use ganglion_api::states::{Confinement, NodeRole};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access};
 use ganglion_config::invitation::Invitation;
@@ -26,7 +27,6 @@ use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
 use serde_json::json;
 
 use crate::api::Client;
-use crate::api::types::{Peer, Status};
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::{address, syncing};
 use crate::cli::exit::Failure;
@@ -391,12 +391,15 @@ impl Enrollment {
         let first = self.manifest.task.params.as_ref().and_then(PackageId::of);
         self.args.founding.as_ref().is_some_and(|founding| founding.is_confirmed)
             && first.is_some_and(|id| id.digest.to_hex() == package.digest)
-            && matches!(package.confinement.as_deref(), Some("confined" | "partly"))
+            && matches!(
+                package.confinement.as_ref(),
+                Some(Confinement::Confined | Confinement::Partly)
+            )
     }
 
     /// Follows a founder's node until the subnet certifies epochs and this validator can score.
     pub(crate) fn found(&self, client: &Client) -> Result<(), Failure> {
-        if client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch == 0) {
+        if client.status().is_ok_and(|status| status.epoch == 0) {
             output::note(
                 "This node has no epoch yet. The subnet starts once founders with over 2/3 of \
                  the stake run their nodes.",
@@ -412,7 +415,7 @@ impl Enrollment {
         package::obtain_consent(self, client, package.as_ref())?;
 
         let epoch = self.wait_for_epoch(client)?;
-        if client.get::<Status>("/v1/status")?.role != Role::Validator.name() {
+        if client.status()?.role != NodeRole::Validator {
             output::note(
                 "Warning: this node's hotkey is no longer a validator's, as after a rotation or a \
                  standby's takeover. The node only follows the subnet.",
@@ -457,7 +460,7 @@ impl Enrollment {
                 return Ok(Step::Waiting(notice.text.clone()));
             }
 
-            let peers: Vec<Peer> = client.get("/v1/peers").unwrap_or_default();
+            let peers = client.peers().unwrap_or_default();
             let here =
                 1 + peers.iter().filter(|it| it.connected && founders.contains(&it.hotkey)).count();
             let listening = if here == founders.len() && !report.signing {

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::estimate::Period;
-use ganglion_api::package::SubnetPackages;
+use ganglion_api::states::{EntryStatus, ExitCause};
 use ganglion_api::{TracksReport, show_capped_lead, show_progress};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_millionths;
@@ -58,20 +58,20 @@ pub(crate) struct LeaderboardArgs {
 pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
-    let mut value = client.get_value("/v1/competition")?;
-    let tracks: TracksReport = match value.get("track") {
-        Some(_) => client.typed(output::escaped(client.get_value("/v1/tracks")?))?,
+    let mut board = client.competition(None)?;
+    let tracks = match board.track {
+        Some(_) => output::escaped(client.tracks()?)?,
         None => TracksReport::default(),
     };
     if let Some(name) = &args.track {
-        value = client.get_value(&track_path(&tracks, name)?)?;
+        require_track(&tracks, name)?;
+        board = client.competition(Some(name))?;
     }
     if global.json {
-        return freshness.print_json(value);
+        return freshness.print_json(&board);
     }
-    let board: Leaderboard = client.typed(output::escaped(value))?;
-    let packages =
-        board.task.as_ref().and_then(|_| client.get::<SubnetPackages>("/v1/package").ok());
+    let board = output::escaped(board)?;
+    let packages = board.task.as_ref().and_then(|_| client.package().ok());
     let description = packages.and_then(|all| all.current?.description);
 
     let clock = EpochClock::now(&client).ok();
@@ -79,19 +79,17 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
     let mut text = prize::pay::headline(&client) + &page.rules(&tracks) + &page.standings();
     if args.track.is_none() {
         for name in board.tracks.iter().skip(1) {
-            let board =
-                client.typed(output::escaped(client.get_value(&track_path(&tracks, name)?)?))?;
+            let board = output::escaped(client.competition(Some(name))?)?;
             text += &Page { board: &board, description: None, clock, long: args.long }.standings();
         }
     }
     freshness.at(board.epoch).print(&text)
 }
 
-/// Returns the path of a track's leaderboard.
-fn track_path(all: &TracksReport, name: &str) -> Result<String, Failure> {
+fn require_track(all: &TracksReport, name: &str) -> Result<(), Failure> {
     let names: Vec<_> = all.tracks.iter().map(|track| track.rule.name.as_str()).collect();
     if names.contains(&name) {
-        return Ok(format!("/v1/competition?track={name}"));
+        return Ok(());
     }
     let known = if names.is_empty() { "none".into() } else { names.join(", ") };
     Err(Failure::input(
@@ -349,10 +347,10 @@ impl Page<'_> {
         let headers = ["VERDICT", ">IN EPOCH", ">LEAD", self.rounds_header()];
         let table = self.table(("Decided", &headers), &self.board.decided, |row: &VerdictRow| {
             let lead = scoreboard::lead(self.board, row.scores.as_ref(), row.lead_ppm);
-            let is_compared = row.status == "lost" || row.lead_ppm != 0;
-            let verdict = match row.verdict.as_ref().and_then(|it| it.reason.as_deref()) {
-                Some("cut") => "cut",
-                _ if row.status == "lost" => "lost",
+            let is_compared = row.status == EntryStatus::Lost || row.lead_ppm != 0;
+            let verdict = match row.verdict.as_ref().and_then(|it| it.reason.as_ref()) {
+                Some(ExitCause::Cut) => "cut",
+                _ if row.status == EntryStatus::Lost => "lost",
                 _ => "won",
             };
             let epoch = row.decided_at.to_string();

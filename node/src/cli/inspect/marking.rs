@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use comfy_table::{Cell, Color};
+use ganglion_api::states::MarkingState;
 
 use super::epoch::wrapped;
 use crate::api::show_fraction;
@@ -16,7 +17,7 @@ type Validators<'a> = [(u16, &'a MarkingReport)];
 pub(super) fn factor_cell(report: Option<&MarkingReport>) -> Cell {
     let Some(report) = report else { return Cell::new("") };
     let factor = show_fraction(report.measured_factor);
-    let is_applied = report.status == "enforced";
+    let is_applied = report.status == MarkingState::Enforced;
     let cell = Cell::new(if is_applied { factor } else { format!("({factor})") });
     match report.measured_factor {
         u16::MAX => cell,
@@ -39,8 +40,10 @@ pub(super) fn notes(validators: &Validators<'_>) -> String {
 
 fn legend(validators: &Validators<'_>) -> String {
     let mut unapplied: BTreeMap<&str, usize> = BTreeMap::new();
-    for (_, report) in validators.iter().filter(|(_, report)| report.status != "enforced") {
-        *unapplied.entry(&report.status).or_default() += 1;
+    for (_, report) in
+        validators.iter().filter(|(_, report)| report.status != MarkingState::Enforced)
+    {
+        *unapplied.entry(report.status.name()).or_default() += 1;
     }
     let causes = unapplied.iter().map(|(status, count)| {
         let cause = match *status {

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use comfy_table::{Cell, Color};
+use ganglion_api::states::NodeRole;
 
 use super::{marking, payout, registry};
 use crate::api::types::{Metagraph, MetagraphRow};
@@ -40,11 +41,11 @@ pub(crate) struct MetagraphArgs {
 pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
-    let value = client.get_value("/v1/metagraph")?;
+    let graph = client.metagraph()?;
     if global.json {
-        return freshness.print_json(value);
+        return freshness.print_json(&graph);
     }
-    let graph: Metagraph = client.typed(output::escaped(value))?;
+    let graph = output::escaped(graph)?;
     freshness.at(graph.epoch).print(&(text(&graph, args.long) + registry::units_note(&client)))
 }
 
@@ -103,7 +104,7 @@ fn text(report: &Metagraph, long: bool) -> String {
 
 fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<Cell> {
     let hotkey = if long { row.hotkey.clone() } else { short(&row.hotkey) };
-    let is_validator = row.role == "validator";
+    let is_validator = row.role == NodeRole::Validator;
     let permit = match (row.permit, row.active) {
         (true, true) => "yes",
         (true, false) => "yes*",

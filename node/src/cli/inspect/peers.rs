@@ -20,11 +20,11 @@ pub(crate) struct PeersArgs {
 
 pub(crate) fn run(global: &Global, args: &PeersArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
-    let value = client.get_value("/v1/peers")?;
+    let peers = client.peers()?;
     if global.json {
-        return output::print_json(&value);
+        return output::print_json(&peers);
     }
-    let peers: Vec<Peer> = client.typed(output::escaped(value))?;
+    let peers = output::escaped(peers)?;
     if peers.is_empty() {
         output::note("No peers are known yet.");
         output::note("  help: Check `bootnodes` in the node's configuration.");
@@ -76,7 +76,7 @@ fn text(peers: &[Peer], long: bool) -> String {
 }
 
 fn role(peer: &Peer) -> String {
-    if peer.archive { format!("{}, archive", peer.role) } else { peer.role.clone() }
+    if peer.archive { format!("{}, archive", peer.role) } else { peer.role.to_string() }
 }
 
 /// Bounds the width of a column whose text the peer chooses.

@@ -8,8 +8,6 @@ use clap::Subcommand;
 use comfy_table::Cell;
 use ganglion_api::Seen;
 use ganglion_base::diagnostics::Code;
-#[cfg(feature = "substrate")]
-use ganglion_chain::AnchorError;
 use ganglion_config::address::can_sign;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
@@ -20,9 +18,11 @@ use crate::cli::common::api::{ApiArgs, Rows, hotkey, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::link;
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config;
+
+#[cfg(feature = "substrate")]
+use ganglion_chain::AnchorError;
 
 /// Inspect an external participant registry.
 #[derive(Debug, Subcommand)]
@@ -80,11 +80,11 @@ pub(crate) fn run(global: &Global, command: &RegistryCommand) -> Result<(), Fail
 fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     let client = api.client(global)?;
     let freshness = Freshness::of(&client);
-    let value = client.get_value("/v1/registry")?;
+    let registry = client.registry()?;
     if global.json {
-        return freshness.print_json(value);
+        return freshness.print_json(&registry);
     }
-    let mut text = status_text(&client.typed(output::escaped(value))?);
+    let mut text = status_text(&output::escaped(registry)?);
     let links = link::fetch(&client)?.links;
     if !links.is_empty() {
         text.push_str(&format!("\nLinked hotkeys\n{}", link::table(&links)));
@@ -94,7 +94,7 @@ fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
 
 /// Returns the external registry that the subnet follows, or `None` if it has none.
 pub(crate) fn followed(client: &Client) -> Result<Option<RegistryView>, Failure> {
-    match unless_busy(|| client.get("/v1/registry")) {
+    match client.registry() {
         Err(error) if error.status() == Some(404) => Ok(None),
         view => Ok(Some(view?)),
     }

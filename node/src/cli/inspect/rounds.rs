@@ -6,7 +6,6 @@ use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::Client;
 use ganglion_api::submissions::SubmissionReports;
-use ganglion_api::types::Status;
 
 use crate::api::rounds::{
     LatestScores, MinerReasons, RoundReport, RoundScore, Rounds, ScoreReason, ValidatorRound,
@@ -38,17 +37,25 @@ pub(crate) struct RoundsArgs {
     api: ApiArgs,
 }
 
+#[derive(serde::Serialize)]
+struct Report {
+    #[serde(flatten)]
+    rounds: Rounds,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    submission: Option<SubmissionReports>,
+}
+
 pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
-    let mut value = client.get_value(&format!("/v1/rounds?limit={}", args.limit))?;
+    let rounds = client.rounds(Some(args.limit))?;
     let submission = own_submission(&client);
     if global.json {
-        if let Some((fields, (reports, _))) = value.as_object_mut().zip(submission) {
-            fields.insert("submission".into(), serde_json::json!(reports));
-        }
-        return output::print_json(&value);
+        return output::print_json(&Report {
+            rounds,
+            submission: submission.map(|(reports, _)| reports),
+        });
     }
-    let rounds: Rounds = client.typed(output::escaped(value))?;
+    let rounds = output::escaped(rounds)?;
     let Some((reports, clock)) = submission else { return output::print(&text(&rounds)) };
     let now = rounds.problem.map_or_default(|problem| format!("Now: {}.\n\n", problem.message));
     let reports = status::render(&reports, clock);
@@ -57,8 +64,8 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
 
 /// Returns the reports on the node's own submission; `None` if it has none.
 fn own_submission(client: &Client) -> Option<(SubmissionReports, EpochClock)> {
-    let status: Status = client.get("/v1/status").ok()?;
-    let reports = client.get(&format!("/v1/submissions/{}/reports", status.uid?)).ok()?;
+    let status = client.status().ok()?;
+    let reports = client.submission_reports(status.uid?).ok()?;
     Some((reports, EpochClock::of(&status)))
 }
 
@@ -193,7 +200,7 @@ mod tests {
         });
         let latest = json!({"epoch": 7, "median": 0.0, "scores": scores});
         let answer = output::escaped(json!({"rounds": [round], "latest_scores": latest}));
-        let rounds: Rounds = serde_json::from_value(answer).unwrap();
+        let rounds: Rounds = serde_json::from_value(answer.unwrap()).unwrap();
         let text = text(&rounds);
         for part in ["all answered; scored 0.000 to 0.500", r"3x \u{1b}[2J<b>old</b>", "1x late"] {
             assert!(text.contains(part), "{part} is not in {text}");

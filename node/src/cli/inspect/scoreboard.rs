@@ -6,6 +6,7 @@ use comfy_table::Cell;
 use ganglion_api::competition::{Leaderboard, show_percent};
 use ganglion_api::ranking::{ProgressPoint, Ranking};
 use ganglion_api::scoreboard::{EntryScores, MetricValue};
+use ganglion_api::states::EntryStatus;
 use ganglion_api::{
     METRICS_WITHHELD, MetricColumns, RankingTable, show_marked_score, show_metric, show_score,
     show_true_lead, source_of_figures,
@@ -108,7 +109,7 @@ fn entries(board: &Leaderboard) -> Vec<(Option<u16>, &str, &str, &EntryScores)> 
         .former_leaders
         .iter()
         .map(|entry| (entry.uid, &entry.name, "replaced", &entry.scores));
-    let lost = board.decided.iter().filter(|entry| entry.status == "lost");
+    let lost = board.decided.iter().filter(|entry| entry.status == EntryStatus::Lost);
     let lost = lost.map(|entry| (Some(entry.uid), &entry.name, "lost", &entry.scores));
     let mut ended: Vec<_> = former.chain(lost).collect();
     ended.sort_by_key(|(.., scores)| {

@@ -5,10 +5,10 @@ use comfy_table::Cell;
 use ganglion_api::seats::{SeatRow, Seats};
 use serde_json::json;
 
-use crate::cli::Global;
 use crate::cli::common::api::{ApiArgs, Rows, short, short_units};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
 
 /// Show the seats in the validator set, with heartbeats and admission.
 #[derive(Debug, Args)]
@@ -28,11 +28,9 @@ pub(crate) struct SeatsArgs {
 pub(crate) fn run(global: &Global, args: &SeatsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
-    let seats: Seats = client.get("/v1/seats")?;
+    let seats = client.seats()?;
     if global.json {
-        let mut value = json!(seats);
-        value["schema"] = "ganglion/seats/1".into();
-        return freshness.print_json(value);
+        return freshness.print_json(&output::tagged("ganglion/seats/1", seats));
     }
     let mut table =
         Rows::new(&[">UID", "HOTKEY", ">STAKE", ">HEARTBEAT", ">ROOM", "RESTAKES", "STATE"]);

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::competition::show_percent;
 use ganglion_api::condition::{NoticeLevel, Scoring};
-use ganglion_api::submissions::SubmissionDetail;
+use ganglion_api::states::{Phase, WorkerStatus};
 use ganglion_api::{IntendedRole, OwnOutcomes, OwnTrack};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::{self, counted};
@@ -45,7 +45,7 @@ pub(crate) struct StatusArgs {
 pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     if args.live {
-        client.get_text("/healthz")?;
+        client.live()?;
         if global.json {
             return output::print_json(&json!({"schema": "ganglion/live/1", "live": true}));
         }
@@ -55,14 +55,13 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
         return ready(global, &client.readiness()?);
     }
 
-    let value = client.get_value("/v1/status")?;
+    let status = client.status()?;
     if global.json {
-        return output::print_json(&value);
+        return output::print_json(&status);
     }
-    let status: Status = client.typed(value)?;
-    let ready: Ready = client.readiness()?;
+    let ready = client.readiness()?;
     // A published explorer does not serve this route.
-    let rounds: Rounds = client.get("/v1/rounds?limit=2").unwrap_or_default();
+    let rounds = client.rounds(Some(2)).unwrap_or_default();
     let prizes = prize::lines(&client).into_iter().chain(prize::missing_payee(&client));
     let more = entry(&client, &status).into_iter().chain(prizes);
     let more = more.map(|(name, value)| format!("{name:10} {}\n", text::line(&value)));
@@ -71,14 +70,14 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
 
 /// Returns the line on the node's own submission, if it has one.
 fn entry(client: &Client, status: &Status) -> Option<(&'static str, String)> {
-    let row: SubmissionDetail = client.get(&format!("/v1/submissions/{}", status.uid?)).ok()?;
+    let row = client.submission(status.uid?).ok()?;
     Some(("entry", status_text(&row, EpochClock::of(status))))
 }
 
 /// Reports readiness through the exit code, and prints the reasons if the node is not ready.
 fn ready(global: &Global, ready: &Ready) -> Result<(), Failure> {
     if global.json {
-        output::print_json(&serde_json::to_value(ready).map_err(anyhow::Error::new)?)?;
+        output::print_json(ready)?;
     }
     match &ready.reasons[..] {
         _ if ready.ready && global.json => Ok(()),
@@ -114,10 +113,10 @@ fn sync_text(sync: &SyncStatus) -> String {
 }
 
 fn worker(status: &Status) -> String {
-    match (status.worker.as_str(), &status.worker_log) {
-        ("starting", Some(line)) => format!("loading: {line}"),
-        ("starting", None) => "loading".into(),
-        (state, _) => state.into(),
+    match (&status.worker, &status.worker_log) {
+        (WorkerStatus::Starting, Some(line)) => format!("loading: {line}"),
+        (WorkerStatus::Starting, None) => "loading".into(),
+        (state, _) => state.to_string(),
     }
 }
 
@@ -153,7 +152,7 @@ fn duty(own: &OwnOutcomes, now: u64) -> String {
 }
 
 fn epoch(report: &Status) -> String {
-    if report.phase == "joining" {
+    if report.phase == Phase::Joining {
         return "none yet: this node is joining".into();
     }
     let next = if report.current {
@@ -165,13 +164,13 @@ fn epoch(report: &Status) -> String {
 }
 
 fn phase(status: &Status, now: u64) -> String {
-    let timing = match (status.phase.as_str(), status.deadline_in_ms) {
-        ("waiting", _) if now < status.genesis_time => format!(
+    let timing = match (&status.phase, status.deadline_in_ms) {
+        (Phase::Waiting, _) if now < status.genesis_time => format!(
             "; genesis is at {}, in {} by this machine's clock",
             show_time(status.genesis_time),
             show_ms((status.genesis_time - now).next_multiple_of(1_000))
         ),
-        ("joining" | "catching_up", _) => String::new(),
+        (Phase::Joining | Phase::CatchingUp, _) => String::new(),
         (_, 0) => "; the window has closed".into(),
         (_, ms) => format!(
             "; the window closes in {:.1} s",
@@ -187,7 +186,7 @@ fn signing(status: &Status) -> String {
 }
 
 fn stake(report: &Status) -> String {
-    if report.phase == "joining" {
+    if report.phase == Phase::Joining {
         return "unknown until this node has joined".into();
     }
     let online = match &report.presence {
@@ -226,7 +225,7 @@ fn findings(report: &Status, ready: &Ready) -> Vec<(&'static str, String)> {
     let notices = report.notices.iter().map(|notice| {
         let label = match notice.level {
             NoticeLevel::Problem => "PROBLEM",
-            NoticeLevel::Warning => "warning",
+            NoticeLevel::Warning | NoticeLevel::Unknown => "warning",
             NoticeLevel::Info => "notice",
         };
         (label, format!("{} [{}]", notice.text, notice.code))
@@ -246,8 +245,8 @@ fn text(report: &Status, ready: &Ready, rounds: &Rounds) -> String {
     };
 
     let uid = report.uid.map_or_default(|uid| format!(" uid {uid}"));
-    let role = match report.phase.as_str() {
-        "joining" => "role unknown".into(),
+    let role = match &report.phase {
+        Phase::Joining => "role unknown".into(),
         _ => format!("{}{uid}", report.role),
     };
     let subnet = short_hash(&report.subnet);

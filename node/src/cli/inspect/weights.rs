@@ -5,7 +5,7 @@ use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use serde_json::json;
 
-use crate::api::types::{EpochDetail, Status, WeightsRow};
+use crate::api::types::{EpochDetail, WeightsRow};
 use crate::cli::common::api::{ApiArgs, Rows, share, short, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
@@ -35,7 +35,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         if args.epoch.is_none() { Freshness::of(&client) } else { Freshness::default() };
     let epoch = match args.epoch {
         Some(epoch) => epoch,
-        None => client.get::<Status>("/v1/status")?.epoch,
+        None => client.status()?.epoch,
     };
     let freshness = freshness.at(epoch);
 
@@ -43,7 +43,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         let message = format!("the weights of epoch {epoch} are no longer kept by this node");
         Failure::input(Code::WEIGHTS_PRUNED, message)
     };
-    let report = client.get::<EpochDetail>(&format!("/v1/epochs/{epoch}"));
+    let report = client.epoch(epoch);
     let detail: EpochDetail = report.map_err(|error| match error.status() {
         Some(410) => pruned(),
         _ => with_hint(error, 404, "List the epochs with `ganglion epoch list`."),
@@ -62,7 +62,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         if !unknown.is_empty() {
             value["weights_unknown"] = json!(unknown);
         }
-        return freshness.print_json(value);
+        return freshness.print_json(&value);
     }
 
     if rows.is_empty() && unknown.is_empty() {

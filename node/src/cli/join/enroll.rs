@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::ApiToken;
-use ganglion_api::seats::Seats;
+use ganglion_api::states::WorkerStatus;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::shell_word;
 use ganglion_base::pause;
@@ -13,7 +13,7 @@ use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
 use super::args::JoinArgs;
 use super::flag_steps::wait_for_funds;
 use super::{keys, package, summary, terminal};
-use crate::api::types::{Metagraph, MetagraphRow, Ready, Registration, Status};
+use crate::api::types::{MetagraphRow, Registration, Status};
 use crate::api::{Client, reachable};
 use crate::cli::common::api::units;
 use crate::cli::common::{key_cache, syncing};
@@ -23,7 +23,6 @@ use crate::cli::submit::waiting;
 use crate::cli::subnet::current::Current;
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::payee;
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::worker::self_test;
 use crate::cli::{Global, output};
@@ -89,7 +88,7 @@ pub(crate) fn poll<T>(
     client: &Client,
     mut step: impl FnMut(Status) -> Result<Step<T>, Failure>,
 ) -> Result<T, Failure> {
-    wait(|| match client.get("/v1/status") {
+    wait(|| match client.status() {
         Err(error) if error.is_transient() => Ok(Step::Waiting("waiting for the node".into())),
         report => step(report?),
     })
@@ -154,7 +153,7 @@ impl Enrollment {
         self.assume_applied(client)?;
         self.check_track(client)?;
         let package = package::fetched(self, client)?;
-        let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
+        let registration = client.registration()?;
         let mut rows = package.as_ref().map_or_default(package::description);
         rows.extend(summary::ledger_rows(client, &self.manifest, &registration, self.role)?);
         summary::note_ledger(client, &self.manifest, &rows, self.role);
@@ -322,7 +321,7 @@ impl Enrollment {
     }
 
     pub(super) fn member(&self, client: &Client) -> Result<Option<MetagraphRow>, Failure> {
-        let graph: Metagraph = unless_busy(|| client.get("/v1/metagraph"))?;
+        let graph = client.metagraph()?;
         let hotkey = self.hotkey.to_string();
         Ok(graph.rows.into_iter().find(|row| row.hotkey == hotkey))
     }
@@ -334,7 +333,7 @@ impl Enrollment {
             output::note(&format!("Warning: its rewards go to the coldkey {}.", row.coldkey));
         }
         let is_given = self.args.mine || self.args.validate || self.args.submit.is_some();
-        let Some(role) = self.role.filter(|role| is_given && role.name() != row.role) else {
+        let Some(role) = self.role.filter(|role| is_given && row.role != (*role).into()) else {
             return Ok(());
         };
         let message = format!("the hotkey is registered as a {}, not a {}", row.role, role.name());
@@ -362,7 +361,7 @@ impl Enrollment {
             }
             // Wait for funds before registering, because a validator without stake can be pruned.
             // Where it needs admission, the committee may vote first and fund it afterwards.
-            let seats: Seats = unless_busy(|| client.get("/v1/seats"))?;
+            let seats = client.seats()?;
             let stake = if seats.approval { 0 } else { self.args.stake.map_or(0, Rao::get) };
             let needed = stake.saturating_add(max_price.map_or(0, |max| max.get().min(price)));
             if needed > 0 {
@@ -399,7 +398,7 @@ impl Enrollment {
             if is_retryable && self.member(client)?.is_none() {
                 let cause = output::cause_of(&failure);
                 output::note(&format!("Registering again in the next epoch: {cause}"));
-                let epoch = client.get::<Status>("/v1/status")?.epoch;
+                let epoch = client.status()?.epoch;
                 poll(client, |report| {
                     if report.epoch > epoch {
                         return Ok(Step::Done(()));
@@ -444,12 +443,12 @@ impl Enrollment {
     pub(crate) fn wait_for_worker(&self, client: &Client) -> Result<(), Failure> {
         package::wait_until_prepared(self, client)?;
         let mut failing_since = None;
-        poll(client, |status| match status.worker.as_str() {
-            "failing"
+        poll(client, |status| match &status.worker {
+            WorkerStatus::Failing
                 if failing_since.get_or_insert_with(Instant::now).elapsed()
                     > WORKER_FAILING_MAX =>
             {
-                let ready = client.get::<Ready>("/v1/node").map(|ready| ready.reasons);
+                let ready = client.node().map(|ready| ready.reasons);
                 // The node lists its worker's problem last.
                 let reason = ready.ok().and_then(|mut reasons| reasons.pop());
                 let reason = reason.unwrap_or_else(|| "the worker is failing".into());
@@ -458,7 +457,9 @@ impl Enrollment {
                     format!("the hotkey was not registered: {reason}"),
                 ))
             }
-            "failing" | "starting" => Ok(Step::Waiting("waiting for the worker to start".into())),
+            WorkerStatus::Failing | WorkerStatus::Starting => {
+                Ok(Step::Waiting("waiting for the worker to start".into()))
+            }
             _ => Ok(Step::Done(())),
         })
     }

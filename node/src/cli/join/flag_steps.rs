@@ -1,7 +1,6 @@
 //! The steps of `join --track`, `--name`, `--payee` and `--stake`, each of which is applied once.
 
-use ganglion_api::seats::Seats;
-use ganglion_api::submissions::Records;
+use ganglion_api::states::NodeRole;
 use ganglion_base::diagnostics::Code;
 use ganglion_types::{Coldkey, Rao, Role};
 
@@ -17,7 +16,6 @@ use crate::cli::output;
 use crate::cli::submit::record;
 use crate::cli::wallet::payee;
 use crate::cli::wallet::receiver::account;
-use crate::cli::wallet::sending::unless_busy;
 
 impl Enrollment {
     pub(super) fn enter_track(&self, client: &Client) -> Result<(), Failure> {
@@ -81,8 +79,7 @@ impl Enrollment {
     }
 
     fn published_name(&self, client: &Client) -> Result<Option<String>, Failure> {
-        let route = format!("/v1/records?participant={}", self.hotkey);
-        let Records { records, .. } = unless_busy(|| client.get(&route))?;
+        let records = client.records(Some(&self.hotkey.to_string()), None)?.records;
         Ok(records.into_iter().find(|record| record.name == "name").and_then(|it| it.value))
     }
 
@@ -147,7 +144,7 @@ impl Enrollment {
 
     /// Checks whether this validator may receive stake.
     pub(super) fn admission(&self, client: &Client) -> Result<Step<()>, Failure> {
-        let seats: Seats = unless_busy(|| client.get("/v1/seats"))?;
+        let seats = client.seats()?;
         if !seats.approval {
             return Ok(Step::Done(()));
         }
@@ -180,7 +177,7 @@ impl Enrollment {
 
     /// Raises a validator's own stake to `wanted`, counting what is queued, or says what it lacks.
     fn stake(&self, client: &Client, wanted: Option<Rao>) -> Result<(), Failure> {
-        let row = self.member(client)?.filter(|row| row.role == Role::Validator.name());
+        let row = self.member(client)?.filter(|row| row.role == NodeRole::Validator);
         let Some(row) = row else { return Ok(()) };
 
         if wanted.is_some() {

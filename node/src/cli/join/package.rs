@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
+use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents};
@@ -17,7 +17,6 @@ use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
 use crate::cli::output;
-use crate::cli::wallet::sending::unless_busy;
 use crate::config::{Config, ConfigArgs};
 
 /// How long a node that will not run the package waits for its description.
@@ -73,7 +72,7 @@ fn no_program(role: Role) -> Failure {
 
 /// Returns the package in force, if the subnet has one.
 pub(crate) fn current(client: &Client) -> Result<Option<PackageStatus>, Failure> {
-    match unless_busy(|| client.get::<SubnetPackages>("/v1/package")) {
+    match client.package() {
         Err(error) if error.status() == Some(404) => Ok(None),
         packages => Ok(packages?.current),
     }

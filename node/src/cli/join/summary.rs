@@ -2,9 +2,7 @@
 
 use std::cmp::Reverse;
 
-use ganglion_api::about::SubnetInfo;
-use ganglion_api::competition::Leaderboard;
-use ganglion_api::seats::Seats;
+use ganglion_api::states::NodeRole;
 use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
 use ganglion_persist::snapshots::Checkpoint;
@@ -14,14 +12,13 @@ use serde_json::json;
 use super::args::JoinArgs;
 use super::keys;
 use crate::api::Client;
-use crate::api::types::{Metagraph, MetagraphRow, Registration, Status};
+use crate::api::types::{Metagraph, MetagraphRow, Registration};
 use crate::cli::common::api::{short, short_units, units};
 use crate::cli::exit::Failure;
 use crate::cli::inspect::scoreboard::target_text;
 use crate::cli::model::Model;
 use crate::cli::subnet::current::Current;
 use crate::cli::subnet::safety::{self, Audience};
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::units::{show_ms, show_time};
@@ -85,11 +82,11 @@ pub(super) fn ledger_rows(
     registration: &Registration,
     role: Option<Role>,
 ) -> Result<Vec<(&'static str, String)>, Failure> {
-    let status: Status = unless_busy(|| client.get("/v1/status"))?;
-    let report: SubnetInfo = unless_busy(|| client.get("/v1/subnet"))?;
-    let Metagraph { rows: mut members, .. } = unless_busy(|| client.get("/v1/metagraph"))?;
-    let miners = members.iter().filter(|row| row.role == "miner").count();
-    members.retain(|row| row.role == "validator" && row.permit && row.stake_rao.0 > 0);
+    let status = client.status()?;
+    let report = client.subnet()?;
+    let Metagraph { rows: mut members, .. } = client.metagraph()?;
+    let miners = members.iter().filter(|row| row.role == NodeRole::Miner).count();
+    members.retain(|row| row.role == NodeRole::Validator && row.permit && row.stake_rao.0 > 0);
     members.sort_by_key(|row| Reverse(row.stake_rao.0));
 
     let epoch = show_ms(status.epoch_ms);
@@ -148,7 +145,7 @@ pub(super) fn ledger_rows(
 
 /// Returns what a new validator needs for a seat.
 fn seat_conditions(client: &Client) -> Vec<String> {
-    let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
+    let seats = client.seats().unwrap_or_default();
     let mut conditions = Vec::new();
     if seats.approval {
         conditions.push("a new validator needs the committee's approval".into());
@@ -165,8 +162,7 @@ fn targets(client: &Client, tracks: &Tracks) -> impl Iterator<Item = String> {
     let active = tracks.0.iter().filter(|track| track.share > 0);
     let names = active.map(|track| Some(&track.name)).chain(tracks.is_empty().then_some(None));
     names.filter_map(|name| {
-        let query = name.map_or_default(|name| format!("?track={name}"));
-        let board: Leaderboard = client.get(&format!("/v1/competition{query}")).ok()?;
+        let board = client.competition(name.map(String::as_str)).ok()?;
         let track = name.map_or_default(|name| format!("on {name}, "));
         Some(track + &target_text(&board)?)
     })

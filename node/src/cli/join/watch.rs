@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
-use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
+use ganglion_api::states::{EntryStatus, Outlook};
+use ganglion_api::submissions::{SubmissionDetail, ValidatorReport};
 use ganglion_base::pause;
 use ganglion_base::text::line;
 
@@ -28,7 +29,7 @@ const PROBLEMS_MAX: usize = 4;
 /// estimates, which change in every epoch.
 #[derive(Debug, PartialEq, Eq)]
 struct Stage {
-    status: String,
+    status: EntryStatus,
     place_in_queue: Option<u64>,
     /// This becomes false again when a new leader restarts the trial.
     has_figures: bool,
@@ -37,10 +38,10 @@ struct Stage {
 
 impl Stage {
     fn of(row: &SubmissionDetail) -> Self {
-        let is_on_trial = row.status == "on_trial";
+        let is_on_trial = row.status == EntryStatus::OnTrial;
         Self {
             status: row.status.clone(),
-            place_in_queue: if row.status == "queued" { row.place } else { None },
+            place_in_queue: if row.status == EntryStatus::Queued { row.place } else { None },
             has_figures: is_on_trial && row.epochs > 0,
             second_trial: is_on_trial && row.second_trial,
         }
@@ -48,16 +49,16 @@ impl Stage {
 }
 
 fn headline(row: &SubmissionDetail) -> &'static str {
-    let outlook = row.estimate.as_ref().map(|estimate| estimate.outlook.as_str());
-    match (row.status.as_str(), outlook) {
-        ("queued", _) => "Your entry is queued",
-        ("on_trial", Some("ahead")) => "Your entry is ahead",
-        ("on_trial", Some("behind")) => "Your entry is behind",
-        ("on_trial", Some("close")) => "Your entry's trial is close",
-        ("on_trial", _) => "Your entry is on trial",
-        ("leading", _) => "Your entry has won",
-        ("lost", _) => "Your entry has lost",
-        ("replaced", _) => "Your entry no longer leads",
+    let outlook = row.estimate.as_ref().map(|estimate| &estimate.outlook);
+    match (&row.status, outlook) {
+        (EntryStatus::Queued, _) => "Your entry is queued",
+        (EntryStatus::OnTrial, Some(Outlook::Ahead)) => "Your entry is ahead",
+        (EntryStatus::OnTrial, Some(Outlook::Behind)) => "Your entry is behind",
+        (EntryStatus::OnTrial, Some(Outlook::Close)) => "Your entry's trial is close",
+        (EntryStatus::OnTrial, _) => "Your entry is on trial",
+        (EntryStatus::Leading, _) => "Your entry has won",
+        (EntryStatus::Lost, _) => "Your entry has lost",
+        (EntryStatus::Replaced, _) => "Your entry no longer leads",
         _ => "Your entry has a new status",
     }
 }
@@ -95,8 +96,8 @@ impl Shown {
     /// Returns whether to ask the validators now: once in each epoch that may bring news of the trial.
     fn take_turn_to_ask(&mut self, row: &SubmissionDetail) -> bool {
         let age = row.epoch.saturating_sub(row.decided_at.unwrap_or(row.epoch));
-        let is_due =
-            row.status == "on_trial" || (row.status == "lost" && age <= REPORT_DELAY_EPOCHS);
+        let is_due = row.status == EntryStatus::OnTrial
+            || (row.status == EntryStatus::Lost && age <= REPORT_DELAY_EPOCHS);
         is_due && self.asked_at.replace(row.epoch) != Some(row.epoch)
     }
 
@@ -122,10 +123,9 @@ impl Enrollment {
             return;
         }
 
-        let route = format!("/v1/submissions/{}", self.hotkey);
         let mut shown = Shown::default();
         loop {
-            match client.get(&route) {
+            match client.submission(self.hotkey) {
                 Ok(row) => self.show_news(client, &row, &mut shown),
                 Err(error) if error.status() == Some(404) && shown.entry.is_some() => {
                     shown = Shown::default();
@@ -144,17 +144,16 @@ impl Enrollment {
         let Ok(clock) = EpochClock::now(client) else { return };
         if let Some(headline) = shown.change(row) {
             let status = status_text(row, clock);
-            let next_step = match row.status.as_str() {
-                "leading" => payee::reminder_of_node(client).or(Some(details.as_str())),
-                "lost" => Some(details.as_str()),
+            let next_step = match &row.status {
+                EntryStatus::Leading => payee::reminder_of_node(client).or(Some(details.as_str())),
+                EntryStatus::Lost => Some(details.as_str()),
                 _ => None,
             };
             announce(headline, &Vec::from_iter([status.as_str()].into_iter().chain(next_step)));
         }
 
         if shown.take_turn_to_ask(row)
-            && let Ok(reports) =
-                client.get::<SubmissionReports>(&format!("/v1/submissions/{}/reports", self.hotkey))
+            && let Ok(reports) = client.submission_reports(self.hotkey)
             && reports.submission.commitment == row.commitment
         {
             for problem in reports.validators.iter().filter_map(|it| shown.new_problem(it)) {

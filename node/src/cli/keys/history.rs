@@ -116,7 +116,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let file = HistoryFile::new(subnet, &key, &watermark, &local);
     // Disable signing before printing, because the file may be imported elsewhere at once.
     history.retire().map_err(NodeError::from)?;
-    output::print_json(&json!(file))?;
+    output::print_json(&file)?;
     output::note(&format!(
         "Signing is disabled on node {}. Its key may sign elsewhere.",
         config.data_dir.display()

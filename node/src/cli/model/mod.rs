@@ -13,13 +13,13 @@ use ganglion_base::text::line;
 use serde_json::json;
 
 use self::servers::SLOTS;
-pub(crate) use self::source::{Model, chosen_track, track_params};
-use crate::api::about::SubnetInfo;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tracks;
 use crate::cli::{Global, join, output, paths};
+
+pub(crate) use self::source::{Model, chosen_track, track_params};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ModelCommand {
@@ -61,8 +61,7 @@ fn find(global: &Global, args: &DownloadArgs) -> Result<Model, Failure> {
     let model = if let Some(subnet) = &args.subnet {
         Model::of(&join::manifest_in(subnet)?, args.track.as_deref())?
     } else {
-        let response =
-            args.api.client(global).and_then(|client| Ok(client.get::<SubnetInfo>("/v1/subnet")?));
+        let response = args.api.client(global).and_then(|client| Ok(client.subnet()?));
         let info = response
             .map_err(|failure| failure.with_hint("Give the invitation, or start the node."))?;
         let client = args.api.client(global)?;

@@ -31,8 +31,8 @@ pub(crate) fn chosen_track(
     client: &Client,
     given: Option<&str>,
 ) -> Result<Option<String>, Failure> {
-    let status: Value = client.get("/v1/status")?;
-    Ok(given.or(status["track"]["name"].as_str()).map(Into::into))
+    let own = client.status()?.track.map(|track| track.name);
+    Ok(given.map(Into::into).or(own))
 }
 
 /// The model of a `chat` or `embeddings` subnet.

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use clap::Subcommand;
 use comfy_table::Cell;
+use ganglion_api::types::{AnchorStatus, DailyCost, FlightSeen};
 use ganglion_base::diagnostics::Code;
-use ganglion_runtime::anchors::{AnchorStatus, DailyCost, FlightSeen};
 
-use crate::api::types::{AnchorFound, ForkSeen, WitnessSeen};
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -79,19 +78,13 @@ pub(crate) struct DeployArgs {
 
 pub(crate) fn run(global: &Global, command: &AnchorCommand) -> Result<(), Failure> {
     match command {
-        AnchorCommand::Status(api) => {
-            let value = api.client(global)?.get_value("/v1/anchors")?;
-            show(global, api, value, status)
-        }
-        AnchorCommand::List(api) => {
-            let value = api.client(global)?.get_value("/v1/anchors")?;
-            show(global, api, value, list)
-        }
+        AnchorCommand::Status(api) => show(global, api, status),
+        AnchorCommand::List(api) => show(global, api, list),
         AnchorCommand::Retry(api) => {
             let client = api.client(global)?;
-            let value = client.post_value("/v1/anchors/retry", &serde_json::json!({}), None)?;
+            let anchors = client.retry_anchors()?;
             if global.json {
-                return output::print_json(&value);
+                return output::print_json(&anchors);
             }
             output::note("Retrying all pending anchors; see `ganglion anchor status`.");
             Ok(())
@@ -106,14 +99,14 @@ pub(crate) fn run(global: &Global, command: &AnchorCommand) -> Result<(), Failur
 fn show(
     global: &Global,
     api: &ApiArgs,
-    value: serde_json::Value,
+
     text: impl Fn(&AnchorStatus) -> String,
 ) -> Result<(), Failure> {
+    let anchors = api.client(global)?.anchors()?;
     if global.json {
-        return output::print_json(&value);
+        return output::print_json(&anchors);
     }
-    let anchors: AnchorStatus = api.client(global)?.typed(output::escaped(value))?;
-    output::print(&text(&anchors))
+    output::print(&text(&output::escaped(anchors)?))
 }
 
 fn status(anchors: &AnchorStatus) -> String {
@@ -215,11 +208,11 @@ fn cells(anchor: &FlightSeen) -> Vec<Cell> {
 
 fn find(global: &Global, epoch: u64, api: &ApiArgs) -> Result<(), Failure> {
     let client = api.client(global)?;
-    let value = client.get_value_within(&format!("/v1/anchors/find/{epoch}"), FIND_TIMEOUT)?;
+    let found = client.within(FIND_TIMEOUT).find_anchors(epoch)?;
     if global.json {
-        return output::print_json(&value);
+        return output::print_json(&found);
     }
-    let found: Vec<AnchorFound> = client.typed(output::escaped(value))?;
+    let found = output::escaped(found)?;
     if found.is_empty() {
         output::note("No anchor of this epoch was found on the chain.");
         return Ok(());
@@ -240,11 +233,11 @@ fn find(global: &Global, epoch: u64, api: &ApiArgs) -> Result<(), Failure> {
 
 fn witnesses(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     let client = api.client(global)?;
-    let value = client.get_value("/v1/anchors/witnesses")?;
+    let witnesses = client.anchor_witnesses()?;
     if global.json {
-        return output::print_json(&value);
+        return output::print_json(&witnesses);
     }
-    let witnesses: Vec<WitnessSeen> = client.typed(output::escaped(value))?;
+    let witnesses = output::escaped(witnesses)?;
     if witnesses.is_empty() {
         output::note("This node has no copy of another node's anchor log yet.");
         return Ok(());
@@ -275,11 +268,11 @@ fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(),
         Failure::input(Code::PROOF_FORM, message)
             .with_hint("Create the proof with `ganglion epoch prove` on a node that has the conflicting history.")
     })?;
-    let value = api.client(global)?.post_value("/v1/forks", &raw, None)?;
+    let fork = api.client(global)?.report_fork(&raw)?;
     if global.json {
-        return output::print_json(&value);
+        return output::print_json(&fork);
     }
-    let fork: ForkSeen = api.client(global)?.typed(output::escaped(value))?;
+    let fork = output::escaped(fork)?;
     output::print(&format!(
         "epoch {} has two certified cuts: {}. The node keeps both and freezes.\n",
         fork.epoch,

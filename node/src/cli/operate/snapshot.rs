@@ -128,7 +128,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let headers = headers(&files_of(global, &args.config)?)?;
     if global.json {
         let all: Vec<serde_json::Value> = headers.iter().map(header_json).collect();
-        return output::print_json(&json!(all));
+        return output::print_json(&all);
     }
     if headers.is_empty() {
         output::note("No snapshots are stored yet.");

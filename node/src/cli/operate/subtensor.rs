@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_api::own_weights::OwnWeights;
 use ganglion_base::diagnostics::{Code, SUBTENSOR_WARNING_PREFIX};
 use ganglion_base::files;
 use ganglion_subtensor::{Aliases, Endpoint, Node, Options, serve};
@@ -14,13 +15,12 @@ use ganglion_types::{Hotkey, Operation, SubnetId};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
-use crate::api::types::Status;
 use crate::api::{ApiError, Client};
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::keys::PasswordArgs;
-use crate::cli::wallet::sending::{SendArgs, Sender, unless_busy};
+use crate::cli::wallet::sending::{SendArgs, Sender};
 use crate::cli::{Global, output, signals};
 use crate::keys::KeyKind;
 
@@ -87,13 +87,13 @@ struct LocalNode {
 
 impl Node for LocalNode {
     fn get(&self, path: &str) -> Result<Value, ApiError> {
-        unless_busy(|| self.client.get_value(path))
+        self.client.get_value(path)
     }
 
-    fn set_weights(&self, body: &Value) -> Result<Value, ApiError> {
+    fn set_weights(&self, body: &Value) -> Result<OwnWeights, ApiError> {
         // The token may have been replaced since the start.
         let client = self.send.api.client(&self.global).unwrap_or_else(|_| self.client.clone());
-        client.post_value("/v1/weights", body, None)
+        client.set_weights(body)
     }
 
     fn set_record(&self, name: &str, value: &[u8]) -> Result<(), String> {
@@ -119,7 +119,7 @@ impl Node for LocalNode {
 pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
     let aliases = args.aliases.as_deref().map(read_aliases).transpose()?.unwrap_or_default();
     let client = args.api.client(global)?;
-    let status: Status = client.get("/v1/status")?;
+    let status = client.status()?;
     let invalid = || Failure::environment(Code::NODE_ANSWER, "the node sent an invalid status");
     let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(invalid)?;
     let key = match &args.hotkey {

@@ -8,14 +8,13 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_types::package::BYTES_MAX;
-use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
+use ganglion_types::submission::SubmissionIndex;
 use serde_json::json;
 
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{Parts, exists, save};
 use crate::cli::subnet::tested;
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 
 /// Download a package to read it. Nothing in it is run.
@@ -61,12 +60,12 @@ pub(crate) fn fetch(
     package: &PackageStatus,
     output: &Path,
 ) -> Result<(), Failure> {
-    let route = format!("/v1/package/{}", package.digest);
-    let index = index_of(client, &route, package)?;
+    let index = index_of(client, package)?;
     if output.symlink_metadata().is_ok() {
         return Err(exists(output));
     }
-    save(Parts::new(client, &route, &index, mismatch), output, |error| {
+    let fetch = |part| client.package_part(&package.digest, part);
+    save(Parts::new(&fetch, &index, mismatch), output, |error| {
         let message = error.about("the package");
         if error.is_machine_fault() {
             return Failure::environment(Code::FILE_UNUSABLE, message);
@@ -91,18 +90,13 @@ fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a Packag
 }
 
 /// Downloads the archive's index and verifies it against the package's digest.
-fn index_of(
-    client: &Client,
-    route: &str,
-    package: &PackageStatus,
-) -> Result<SubmissionIndex, Failure> {
+fn index_of(client: &Client, package: &PackageStatus) -> Result<SubmissionIndex, Failure> {
     if package.state == PackageState::Fetching {
         let why = package.problem.as_ref().map_or_default(|why| format!(": {why}"));
         let message = format!("the node is still fetching the package{why}");
         return Err(Failure::check(Code::PACKAGE_TRANSFER, message));
     }
-    let index =
-        unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;
+    let index = client.package_index(&package.digest)?;
     let is_right = |index: &SubmissionIndex| {
         index.digest().to_hex() == package.digest && index.size() <= BYTES_MAX
     };

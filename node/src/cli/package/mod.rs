@@ -14,7 +14,6 @@ use ganglion_base::exit::Failure;
 
 use crate::api::Client;
 use crate::cli::Global;
-use crate::cli::wallet::sending::unless_busy;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PackageCommand {
@@ -39,7 +38,7 @@ pub(crate) fn run(global: &Global, command: &PackageCommand) -> Result<(), Failu
 
 /// Fetches the subnet's current and proposed packages.
 fn packages(client: &Client) -> Result<SubnetPackages, Failure> {
-    unless_busy(|| client.get("/v1/package")).map_err(|error| match error.status() {
+    client.package().map_err(|error| match error.status() {
         Some(404) => Failure::check(Code::PACKAGE_UNKNOWN, "the subnet has no package")
             .with_hint("Propose one with `ganglion subnet revise --package DIR`."),
         _ => error.into(),

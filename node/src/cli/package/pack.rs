@@ -4,7 +4,6 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_api::submissions::Holding;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
@@ -18,7 +17,6 @@ use serde_json::json;
 use crate::api::Client;
 use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::local_nodes;
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 
 /// Show what a project's package contains, and its digest.
@@ -130,15 +128,11 @@ pub(crate) fn into_task(global: &Global, dir: &Path, task: &mut TaskSpec) -> Res
 
 /// Uploads a package, and returns once the node has all of it and can serve it to peers.
 pub(crate) fn upload(client: &Client, packed: &Packed) -> Result<(), Failure> {
-    let send =
-        |route: &str, bytes: &[u8]| unless_busy(|| client.post_bytes::<Holding>(route, bytes));
-    let route = "/v1/uploads/package";
     let id = packed.id();
-    let mut held = send(route, &packed.index.to_bytes())?.held_bytes;
+    let mut held = client.begin_package_upload(&packed.index.to_bytes())?.held_bytes;
     for (number, part) in packed.parts() {
         if packed.index.part(number).is_some_and(|range| range.end > held) {
-            held =
-                send(&format!("{route}/{}/parts/{number}", id.digest.to_hex()), part)?.held_bytes;
+            held = client.upload_package_part(&id.digest.to_hex(), number, part)?.held_bytes;
         }
     }
     if held == id.size {

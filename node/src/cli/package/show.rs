@@ -8,10 +8,10 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use serde_json::json;
 
-use crate::cli::Global;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
+use crate::cli::{Global, output};
 use crate::units::show_bytes;
 
 /// Show the subnet's package and its pending upgrades.
@@ -32,9 +32,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let freshness = Freshness::of(&client);
     let packages = super::packages(&client)?;
     if global.json {
-        let mut value = json!(packages);
-        value["schema"] = "ganglion/package/1".into();
-        return freshness.print_json(value);
+        return freshness.print_json(&output::tagged("ganglion/package/1", packages));
     }
 
     let clock = EpochClock::now(&client)?;
@@ -74,7 +72,7 @@ pub(super) fn contents(package: &PackageStatus) -> String {
         ("runner", &package.runner),
         ("requirements", &package.requirements),
         ("python", &package.python),
-        ("confinement", &package.confinement),
+        ("confinement", &package.confinement.as_ref().map(ToString::to_string)),
     ] {
         rows(&mut text, name, value.as_deref());
     }

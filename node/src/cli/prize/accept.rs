@@ -1,7 +1,7 @@
 //! `ganglion prize accept`: lets a node's referee spend gas on one prize.
 
 use clap::Args;
-use ganglion_api::StatementPage;
+use ganglion_api::StatementQuery;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::lock_settings;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, parse_tokens, show_tokens};
@@ -48,7 +48,8 @@ fn wei(text: &str) -> Result<u128, &'static str> {
 /// Returns a doubt if the node lacks the first results of a period, so that it could never report.
 pub(super) fn missing_history(client: &Client, start: u64) -> Option<Doubt> {
     let time = start * 1_000;
-    let page = client.get::<StatementPage>(&format!("/v1/earnings?from_ms={time}"));
+    let page =
+        client.earnings(&StatementQuery { from_ms: Some(time), ..StatementQuery::default() });
     let error = page.err().filter(|error| error.status() == Some(410))?;
     Some(Doubt {
         is_grave: true,

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use ganglion_api::{PrizePay, PrizePayReport, PrizeRow, PrizesReport};
+use ganglion_api::{ApiError, PrizePay, PrizePayReport, PrizeRow, PrizesReport};
 use ganglion_base::text::line;
 use ganglion_chain::prize::Account;
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ use crate::api::Client;
 
 /// Returns the node's prizes, with the headline first.
 pub(super) fn list(client: &Client) -> PrizesReport {
-    let mut list: PrizesReport = client.get("/v1/prizes").unwrap_or_default();
+    let mut list: PrizesReport = client.prizes().unwrap_or_default();
     list.prizes.sort_by_key(|prize| !prize.headline);
     list
 }
@@ -39,15 +39,14 @@ pub(crate) struct Pay {
 
 impl Pay {
     pub(crate) fn of_coldkey(client: &Client, coldkey: impl fmt::Display) -> Self {
-        Self::ask(client, &format!("coldkey={coldkey}"))
+        Self::of_report(client.prize_pay(Some(&coldkey.to_string()), None))
     }
 
     pub(crate) fn of_uid(client: &Client, uid: u16) -> Self {
-        Self::ask(client, &format!("uid={uid}"))
+        Self::of_report(client.prize_pay(None, Some(uid)))
     }
 
-    fn ask(client: &Client, query: &str) -> Self {
-        let report = client.get::<PrizePayReport>(&format!("/v1/prizes/pay?{query}"));
+    fn of_report(report: Result<PrizePayReport, ApiError>) -> Self {
         Self { prizes: report.map_or_default(|report| report.prizes) }
     }
 

@@ -1,6 +1,8 @@
 //! `ganglion prize show` and `stop`, which only read.
 
 use clap::Args;
+use ganglion_api::states::NodeRole;
+use ganglion_api::{PrizePay, PrizeRow};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_chain::prize::{Account, Call, Sponsoring};
@@ -13,7 +15,6 @@ use serde_json::{Value, json};
 use super::pay::Pay;
 use super::{Prize, chain_failure, columns, data_dir, describe, setup_failure};
 use crate::api::Client;
-use crate::api::types::{Metagraph, Status};
 use crate::cli::common::address;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
@@ -124,9 +125,13 @@ pub(super) fn to_json(prize: &Prize, doubts: &[Doubt]) -> Value {
 }
 
 pub(crate) fn own_coldkey(client: &Client) -> Option<Coldkey> {
-    let hotkey = client.get::<Status>("/v1/status").ok()?.hotkey;
-    let rows = client.get::<Metagraph>("/v1/metagraph").ok()?.rows;
-    rows.into_iter().find(|row| row.hotkey == hotkey && row.role == "miner")?.coldkey.parse().ok()
+    let hotkey = client.status().ok()?.hotkey;
+    let rows = client.metagraph().ok()?.rows;
+    rows.into_iter()
+        .find(|row| row.hotkey == hotkey && row.role == NodeRole::Miner)?
+        .coldkey
+        .parse()
+        .ok()
 }
 
 /// Says what a coldkey has received, or why it cannot be paid.
@@ -205,15 +210,14 @@ fn state_rows(prize: &Prize) -> Vec<(&'static str, String)> {
 
 fn print_reported(global: &Global, client: &Client, pay: Option<&Pay>) -> Result<(), Failure> {
     if global.json {
-        let mut prizes = client.get_value("/v1/prizes")?.get("prizes").cloned().unwrap_or_default();
-        for row in prizes.as_array_mut().into_iter().flatten() {
-            let address = row["address"].as_str().and_then(|text| text.parse().ok());
-            let own = || pay?.of(row["chain_id"].as_u64()?, address?);
-            if let Some(own) = own() {
-                row["pay"] = json!(own);
-            }
-        }
-        return output::print_json(&json!({"schema": "ganglion/prizes/1", "prizes": prizes}));
+        let row = |prize: PrizeRow| {
+            let pay = pay
+                .zip(prize.address.parse().ok())
+                .and_then(|(pay, address)| pay.of(prize.chain_id, address));
+            ListedPrize { prize, pay }
+        };
+        let prizes = client.prizes()?.prizes.into_iter().map(row).collect();
+        return output::print_json(&output::tagged("ganglion/prizes/1", List { prizes }));
     }
 
     let mut rows = super::lines(client);
@@ -353,4 +357,17 @@ pub(super) fn stop(global: &Global, args: &StopArgs) -> Result<(), Failure> {
         "Nothing was sent. Send this from your wallet, with a value of 0:\n{}\n",
         columns(&rows)
     ))
+}
+
+#[derive(serde::Serialize)]
+struct List<'a> {
+    prizes: Vec<ListedPrize<'a>>,
+}
+
+#[derive(serde::Serialize)]
+struct ListedPrize<'a> {
+    #[serde(flatten)]
+    prize: PrizeRow,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pay: Option<&'a PrizePay>,
 }

@@ -5,6 +5,7 @@ use std::mem::take;
 
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_api::states::Confinement;
 use ganglion_api::types::{Revisions, Status};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
@@ -15,19 +16,17 @@ use serde_json::{Value, json};
 use super::diff::{self, Diff};
 use super::unknown;
 use crate::api::Client;
-use crate::api::types::{InForce, Metagraph, RevisionRow};
+use crate::api::types::{InForce, RevisionRow};
 use crate::cli::common::api::short;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
-use crate::cli::output;
-use crate::cli::propose;
-use crate::cli::subnet::revisions::support;
+use crate::cli::subnet::revisions::{self, support};
 use crate::cli::subnet::task_params::from_json;
-use crate::cli::subnet::{revisions, tracks};
+use crate::cli::subnet::tracks;
 use crate::cli::wallet::lead_warning::revision_text;
+use crate::cli::{output, propose};
 
-const UNCONFINED: &str = "unconfined";
 /// A diff is printed in pieces of this size.
 const PRINTED_BYTES: usize = 64 << 10;
 /// The most lines of a diff in JSON, all of which are in memory at once.
@@ -60,7 +59,7 @@ pub(super) struct Matter {
     /// Whether this node may run its package.
     pub(super) is_allowed: bool,
     /// How its code would run on this node, once the node has read it.
-    confinement: Option<String>,
+    confinement: Option<Confinement>,
     /// Whether its code is unread, or loses the confinement of the code in force.
     pub(super) needs_care: bool,
     heading: String,
@@ -79,9 +78,9 @@ pub(super) struct Matters {
 
 impl Matters {
     pub(super) fn read(client: &Client, status: &Status) -> Result<Self, Failure> {
-        let report: Revisions = client.get("/v1/revisions")?;
+        let report = client.revisions()?;
         let clock = EpochClock::of(status);
-        let current = client.get::<InForce>("/v1/parameters")?.task_params;
+        let current = client.parameters()?.task_params;
         let current = current.as_ref().map(from_json).transpose()?.unwrap_or_default();
 
         let table = tracks::in_force(client)?;
@@ -118,17 +117,17 @@ impl Matters {
             all.push(Matter { tracks, ..Matter::new(row.id, stage, heading, change) });
         }
 
-        let rows = client.get::<Metagraph>("/v1/metagraph")?.rows;
+        let rows = client.metagraph()?.rows;
         let own = rows.iter().find(|row| row.hotkey == status.hotkey);
         let coldkey = own.filter(|row| row.permit && row.stake_rao.0 > 0).map(|row| &row.coldkey);
         // A subnet without a package has no such route.
-        let packages: SubnetPackages = client.get("/v1/package").unwrap_or_default();
+        let packages = client.package().unwrap_or_default();
         for matter in &mut all {
             matter.add_votes(&report, coldkey);
             matter.add_package(&packages);
             matter.add_warning(client, &report);
         }
-        Ok(Self { revisions: all, is_member: coldkey.is_some(), seats: client.get("/v1/seats")? })
+        Ok(Self { revisions: all, is_member: coldkey.is_some(), seats: client.seats()? })
     }
 
     pub(super) fn revision(&self, id: u64) -> Result<&Matter, Failure> {
@@ -215,9 +214,9 @@ impl Matter {
         self.is_allowed = own.is_some_and(|package| package.allowed);
         self.confinement = own.and_then(|package| package.confinement.clone());
 
-        let before = packages.current.as_ref().and_then(|package| package.confinement.as_deref());
-        self.needs_care = match self.confinement.as_deref() {
-            Some(UNCONFINED) => before != Some(UNCONFINED),
+        let before = packages.current.as_ref().and_then(|package| package.confinement.as_ref());
+        self.needs_care = match &self.confinement {
+            Some(Confinement::Unconfined) => before != Some(&Confinement::Unconfined),
             known => known.is_none(),
         };
     }
@@ -320,13 +319,16 @@ impl Matter {
             let names = unread.join(", ");
             let _ = writeln!(text, "  UNREAD   {names}: binary or large, and could be code");
         }
-        text += match self.confinement.as_deref() {
-            Some(UNCONFINED) if self.needs_care => {
+        text += match &self.confinement {
+            Some(Confinement::Unconfined) if self.needs_care => {
                 "  runs     UNCONFINED, which is new: it could read this node's keys\n"
             }
-            Some(UNCONFINED) => "  runs     unconfined: it can read this node's keys\n",
-            Some("partly") => "  runs     partly confined\n",
-            Some(_) => "  runs     confined\n",
+            Some(Confinement::Unconfined) => {
+                "  runs     unconfined: it can read this node's keys\n"
+            }
+            Some(Confinement::Partly) => "  runs     partly confined\n",
+            Some(Confinement::Confined) => "  runs     confined\n",
+            Some(Confinement::Newer(_)) => "  runs     in a way that this release does not know\n",
             None => "",
         };
 
@@ -387,7 +389,7 @@ pub(super) fn is_cancelled(
     let Some(row) = before.revisions.iter().find(|row| row.id == id) else {
         return Ok(false);
     };
-    let now: InForce = client.get("/v1/parameters")?;
+    let now = client.parameters()?;
     let has_missed = row.task_params.is_some() && row.task_params != now.task_params;
     let is_gone = after.revisions.iter().all(|row| row.id != id);
     Ok(is_gone && (after.epoch < row.effective || has_missed))

@@ -7,7 +7,6 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_api::LastUpgrade;
-use ganglion_api::types::{Revisions, Status};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent};
@@ -97,7 +96,7 @@ struct Review<'a> {
 
 pub(crate) fn run(global: &Global, args: &ReviewArgs) -> Result<(), Failure> {
     let client = args.sign.sign.send.api.client(global)?;
-    let status: Status = client.typed(synced_status(&client)?)?;
+    let status = synced_status(&client)?;
     let matters = Matters::read(&client, &status)?;
     let review = Review { global, args, client };
 
@@ -264,7 +263,7 @@ impl Review<'_> {
     fn undo(&self, id: u64) -> Result<(), Failure> {
         let voter = Voter::new(self.global, &self.args.sign)?;
         voter.send(Operation::Revoke { revision: id }, |sender| {
-            let after: Revisions = sender.client.get("/v1/revisions")?;
+            let after = sender.client.revisions()?;
             let last = after.last_upgrade.as_ref().filter(|last| last.id == id);
             let open = after.revocable.iter().find(|row| row.id == id);
             let (outcome, text) = match (open, last) {

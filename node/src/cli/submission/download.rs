@@ -11,7 +11,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_base::text::line;
 use ganglion_types::extensions::is_record_name;
-use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
+use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 use serde_json::json;
 
 use super::{archive_failure, is_recorded, submission_error, terms};
@@ -22,7 +22,6 @@ use crate::cli::common::archive::{Parts, exists, save};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::subnet::tested::mark_if_project;
 use crate::cli::subnet::tracks::in_force;
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
 use crate::units::{parse_ms, show_bytes};
@@ -94,9 +93,9 @@ pub(super) fn names_leader(miner: &str) -> bool {
 fn boards(client: &Client) -> impl Iterator<Item = Leaderboard> {
     let tracks = in_force(client).unwrap_or_default();
     let named = tracks.iter().filter(|(id, _)| *id != tracks.default_id());
-    let mut routes = vec!["/v1/competition".to_owned()];
-    routes.extend(named.map(|(_, track)| format!("/v1/competition?track={}", track.name)));
-    routes.into_iter().filter_map(|route| unless_busy(|| client.get(&route)).ok())
+    let names: Vec<_> =
+        [None].into_iter().chain(named.map(|(_, track)| Some(track.name.clone()))).collect();
+    names.into_iter().filter_map(|name| client.competition(name.as_deref()).ok())
 }
 
 /// Returns the commitment of the newest winner that starts with `prefix`, as `leaderboard` shows it.
@@ -112,12 +111,10 @@ pub(super) fn winner(client: &Client, prefix: &str) -> Option<String> {
 /// Returns `miner` if this node may read its latest submission. Otherwise returns the commitment of
 /// its last winner, if that is released.
 fn readable_entry(client: &Client, miner: String) -> String {
-    let detail =
-        |id: &str| unless_busy(|| client.get::<SubmissionDetail>(&format!("/v1/submissions/{id}")));
+    let detail = |id: &str| client.submission(id);
     let is_readable = match detail(&miner) {
         Ok(row) if row.private => {
-            let index =
-                client.get_bytes(&format!("/v1/submissions/{miner}/index"), INDEX_BYTES_MAX as u64);
+            let index = client.submission_index(&miner);
             !index.is_err_and(|error| error.status() == Some(403))
         }
         Ok(_) => true,
@@ -151,26 +148,24 @@ pub(crate) fn download(
     output: &Path,
     stall_timeout: Duration,
 ) -> Result<(SubmissionDetail, SubmissionIndex), Failure> {
-    let row: SubmissionDetail = unless_busy(|| client.get(&format!("/v1/submissions/{miner}")))
-        .map_err(submission_error)?;
+    let row = client.submission(miner).map_err(submission_error)?;
     // The leader can change during the download.
     let id = if names_leader(miner) { row.uid.to_string() } else { miner.into() };
-    let route = format!("/v1/submissions/{id}");
+    let fetch = |part| client.submission_part(&id, part);
     let last = row.size.saturating_sub(1) / PART_BYTES;
     // A node that holds a public submission needs no token.
-    match client.get_bytes(&format!("{route}/parts/{last}"), PART_BYTES) {
+    match fetch(u32::try_from(last).unwrap_or(u32::MAX)) {
         Ok(_) => {}
         Err(error) if row.private && error.status() == Some(403) => {
             let message = format!("cannot download from uid {}: {error}", row.uid);
             return Err(Failure::check(Code::SUBMISSION_PRIVATE, message));
         }
-        Err(_) => wait_for_node(client, &route, stall_timeout)?,
+        Err(_) => wait_for_node(client, &id, stall_timeout)?,
     }
-    let index =
-        unless_busy(|| client.get_bytes(&format!("{route}/index"), INDEX_BYTES_MAX as u64))?;
+    let index = client.submission_index(&id)?;
     let index = SubmissionIndex::from_bytes(&index).ok().filter(|index| is_recorded(index, &row));
     let index = index.ok_or_else(mismatch)?;
-    save(Parts::new(client, &route, &index, mismatch), output, archive_failure)?;
+    save(Parts::new(&fetch, &index, mismatch), output, archive_failure)?;
     Ok((row, index))
 }
 
@@ -182,14 +177,13 @@ fn mismatch() -> Failure {
 }
 
 /// Asks the node to fetch the submission, and waits until it completes or stalls.
-fn wait_for_node(client: &Client, route: &str, stall_timeout: Duration) -> Result<(), Failure> {
+fn wait_for_node(client: &Client, id: &str, stall_timeout: Duration) -> Result<(), Failure> {
     let mut line = ProgressLine::new();
     let mut max_held = 0;
     let mut progressed = Instant::now();
     loop {
-        let fetch = || client.post(&format!("{route}/fetch"), &json!({}), None);
         let Holding { held_bytes, size, problem, .. } =
-            unless_busy(fetch).map_err(submission_error)?;
+            client.fetch_submission(id).map_err(submission_error)?;
         if held_bytes == size {
             return Ok(());
         }

@@ -13,7 +13,6 @@ use ganglion_types::{Digest, Hotkey};
 
 use crate::api::{ApiError, Client};
 use crate::cli::Global;
-use crate::cli::wallet::sending::unless_busy;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum SubmissionCommand {
@@ -30,7 +29,7 @@ pub(crate) fn run(global: &Global, command: &SubmissionCommand) -> Result<(), Fa
 
 /// Fetches the requirements for a new submission. Fails if the subnet is not a competition.
 pub(crate) fn terms(client: &Client) -> Result<SubmissionTerms, Failure> {
-    unless_busy(|| client.get("/v1/submissions")).map_err(|error| match error.status() {
+    client.submission_terms().map_err(|error| match error.status() {
         Some(404) => Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"),
         _ => error.into(),
     })

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::states::{EntryStatus, Outlook};
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
 use ganglion_api::{show_capped_lead, show_score, show_true_lead};
 use ganglion_base::exit::Failure;
@@ -12,14 +13,12 @@ use serde_json::{Value, json};
 
 use super::{submission_error, terms};
 use crate::api::Client;
-use crate::api::types::Status;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::inspect::scoreboard::metrics_text;
 use crate::cli::prize::pay::Pay;
-use crate::cli::wallet::sending::unless_busy;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;
 
@@ -46,16 +45,14 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     Freshness::of(&client).warn();
     terms(&client)?;
-    let status: Status = unless_busy(|| client.get("/v1/status"))?;
+    let status = client.status()?;
     let miner = match args.miner.as_deref().unwrap_or(&status.hotkey) {
         miner if super::download::names_leader(miner) => miner.into(),
         miner => super::download::winner(&client, miner)
             .map_or_else(|| participant(global, miner), Ok)?,
     };
 
-    let route = format!("/v1/submissions/{miner}/reports");
-    let reports: SubmissionReports =
-        unless_busy(|| client.get(&route)).map_err(submission_error)?;
+    let reports = client.submission_reports(&miner).map_err(submission_error)?;
     let pay = pay_of(&client, &reports.submission);
     if global.json {
         let mut record = to_json(&reports);
@@ -70,7 +67,7 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
 
 /// Returns the prizes of a submission's author, unless its uid has passed to somebody else.
 fn pay_of(client: &Client, row: &SubmissionDetail) -> Option<Pay> {
-    let present: SubmissionDetail = client.get(&format!("/v1/submissions/{}", row.uid)).ok()?;
+    let present = client.submission(row.uid).ok()?;
     (present.hotkey == row.hotkey).then(|| Pay::of_uid(client, row.uid))
 }
 
@@ -87,7 +84,7 @@ fn percent(millionths: i64) -> String {
 /// Describes when a submission's heat starts, its place in it or its verdict, and what comes next.
 pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let text = match (&row.verdict, &row.estimate) {
-        (Some(verdict), _) if verdict.reason.is_some() || row.status != "lost" => {
+        (Some(verdict), _) if verdict.reason.is_some() || row.status != EntryStatus::Lost => {
             verdict.text.clone()
         }
         (_, Some(estimate)) if row.heat.is_some() || row.sealed => estimate.text.clone(),
@@ -111,7 +108,7 @@ fn trial_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let is_compared =
         row.scores.as_ref().is_some_and(|scores| scores.certified && scores.lead_ppm.is_some());
     let is_ahead = is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm);
-    let could_be_luck = row.estimate.as_ref().map_or(is_ahead, |it| it.outlook == "close");
+    let could_be_luck = row.estimate.as_ref().map_or(is_ahead, |it| it.outlook == Outlook::Close);
 
     let also = if row.second_trial {
         " These are the figures of its second trial, because it passed the first by less than 25 %."
@@ -133,11 +130,11 @@ fn trial_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let unit = if row.lead_in_score { "score" } else { "weight" };
     let estimate = row.estimate.as_ref().map_or_default(|it| format!(" {}", it.text));
     let turn = if place > 1 { format!(", number {place} to be decided") } else { String::new() };
-    match row.status.as_str() {
-        "queued" if row.estimate.is_some() => {
+    match &row.status {
+        EntryStatus::Queued if row.estimate.is_some() => {
             format!("It is number {place} in the queue.{estimate}")
         }
-        "queued" => {
+        EntryStatus::Queued => {
             let latest = row.epoch.saturating_add(row.longest_wait_epochs.unwrap_or(0));
             format!(
                 "It is number {place} in the queue. Its trial begins by {}, if every epoch counts \
@@ -145,20 +142,20 @@ fn trial_text(row: &SubmissionDetail, clock: EpochClock) -> String {
                 clock.end_of(latest)
             )
         }
-        "on_trial" if row.epochs == 0 => format!("It is on trial{turn}.{estimate}"),
-        "on_trial" if row.margin_ppm == 0 && row.lead_in_score && !has_rival => format!(
+        EntryStatus::OnTrial if row.epochs == 0 => format!("It is on trial{turn}.{estimate}"),
+        EntryStatus::OnTrial if row.margin_ppm == 0 && row.lead_in_score && !has_rival => format!(
             "It is on trial{turn}.{estimate} It has run for {epochs}, and needs a mean score above 0."
         ),
-        "on_trial" => format!(
+        EntryStatus::OnTrial => format!(
             "It is on trial{turn}.{estimate} After {epochs} its lead in {unit} is {lead}, and must \
              exceed {margin}.{also}"
         ),
-        "leading" => format!("It leads, since it won its trial in epoch {decided}."),
-        "replaced" => "It won its trial, and its lead has ended.".into(),
-        "lost" if row.scores.as_ref().is_some_and(|scores| scores.score_ppm == 0) => {
+        EntryStatus::Leading => format!("It leads, since it won its trial in epoch {decided}."),
+        EntryStatus::Replaced => "It won its trial, and its lead has ended.".into(),
+        EntryStatus::Lost if row.scores.as_ref().is_some_and(|scores| scores.score_ppm == 0) => {
             format!("It lost in epoch {decided}: it scored 0 in {epochs}.")
         }
-        "lost" => format!(
+        EntryStatus::Lost => format!(
             "It lost in epoch {decided}: after {epochs} its lead in {unit} was \
              {lead}; the margin is now {margin}.{also}"
         ),
@@ -176,7 +173,9 @@ pub(crate) fn access(row: &SubmissionDetail, clock: EpochClock) -> Option<String
         (true, None) if row.sealed => {
             "sealed: validators can read it once its heat forms, and others only if it wins".into()
         }
-        (true, None) if row.status == "lost" => "private, and will not be released".into(),
+        (true, None) if row.status == EntryStatus::Lost => {
+            "private, and will not be released".into()
+        }
         (true, None) => "private: validators can read it, and others only if it wins".into(),
     })
 }
@@ -214,7 +213,8 @@ fn scores(row: &SubmissionDetail) -> String {
 
 pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     let row = &reports.submission;
-    let is_needed = !row.sealed && !matches!(row.status.as_str(), "lost" | "replaced");
+    let is_needed =
+        !row.sealed && !matches!(&row.status, EntryStatus::Lost | EntryStatus::Replaced);
     let held = if row.sealed {
         "validators fetch it when its heat forms".into()
     } else if is_needed || reports.holding_stake_rao.0 > 0 {

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use ganglion_api::states::EntryStatus;
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
@@ -51,20 +52,19 @@ pub(super) fn wait(
     row: &SubmissionDetail,
     no_wait: bool,
 ) -> Result<SubmissionReports, Failure> {
-    let route = format!("/v1/submissions/{}/reports", row.uid);
     let has_heats = has_heats(client)?;
     let mut line = ProgressLine::new();
     let mut answered = Instant::now();
 
     loop {
-        match client.get::<SubmissionReports>(&route) {
+        match client.submission_reports(row.uid) {
             Ok(reports) if reports.submission.commitment != row.commitment => {
                 let message = "the submission was replaced by another one before it was fetched";
                 return Err(Failure::check(Code::SUBMISSION_UNFETCHED, message));
             }
             Ok(reports) if no_wait || is_fetched(&reports) => return Ok(reports),
             Ok(reports) if reports.submission.decided_at.is_some() => {
-                if reports.submission.status != "lost" {
+                if reports.submission.status != EntryStatus::Lost {
                     return Ok(reports);
                 }
                 let message =
@@ -72,7 +72,7 @@ pub(super) fn wait(
                 return Err(Failure::check(Code::SUBMISSION_UNFETCHED, message));
             }
             Ok(reports) => {
-                let is_sealed = has_heats && reports.submission.status == "queued";
+                let is_sealed = has_heats && reports.submission.status == EntryStatus::Queued;
                 line.show(&if is_sealed {
                     "waiting for the running heat to end".into()
                 } else {

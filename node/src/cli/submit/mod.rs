@@ -12,6 +12,7 @@ use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_api::states::NodeRole;
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::Listing;
 use ganglion_base::diagnostics::Code;
@@ -148,7 +149,7 @@ pub(crate) fn submit(global: &Global, args: &SubmitArgs) -> Result<(), Failure> 
 
     let client = &sender.client;
     let terms = terms(client)?;
-    if sender.status.role == "validator" {
+    if sender.status.role == NodeRole::Validator {
         let message = "cannot submit through this node: its hotkey is a validator's";
         return Err(Failure::check(Code::RULE_NOT_MINER, message)
             .with_hint("Select a miner's node with --node, or create one with `ganglion join`."));

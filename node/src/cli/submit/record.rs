@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use ganglion_api::states::EntryStatus;
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
@@ -13,10 +14,9 @@ use ganglion_types::{Hotkey, Operation};
 
 use super::{SubmitArgs, upload};
 use crate::api::Client;
-use crate::api::types::InForce;
 use crate::cli::output;
 use crate::cli::submission::{is_recorded, terms};
-use crate::cli::wallet::sending::{Sender, unless_busy};
+use crate::cli::wallet::sending::Sender;
 
 /// Returns the index that these files have as a submission.
 pub(crate) fn index_of(client: &Client, path: &Path) -> Result<SubmissionIndex, Failure> {
@@ -30,7 +30,7 @@ pub(crate) fn was_tried(
     index: &SubmissionIndex,
 ) -> Result<bool, Failure> {
     Ok(latest(client, hotkey)?.is_some_and(|row| {
-        !matches!(row.status.as_str(), "queued" | "on_trial" | "leading")
+        !matches!(&row.status, EntryStatus::Queued | EntryStatus::OnTrial | EntryStatus::Leading)
             && is_recorded(index, &row)
     }))
 }
@@ -42,7 +42,8 @@ pub(crate) fn is_new_entry(
     index: &SubmissionIndex,
 ) -> Result<bool, Failure> {
     Ok(latest(client, hotkey)?.is_none_or(|row| {
-        !matches!(row.status.as_str(), "on_trial" | "leading") && !is_recorded(index, &row)
+        !matches!(&row.status, EntryStatus::OnTrial | EntryStatus::Leading)
+            && !is_recorded(index, &row)
     }))
 }
 
@@ -56,8 +57,7 @@ pub(crate) fn latest(
     client: &Client,
     hotkey: &Hotkey,
 ) -> Result<Option<SubmissionDetail>, Failure> {
-    let route = format!("/v1/submissions/{hotkey}");
-    match unless_busy(|| client.get(&route)) {
+    match client.submission(hotkey) {
         Err(error) if error.status() == Some(404) => Ok(None),
         row => Ok(Some(row?)),
     }
@@ -72,9 +72,9 @@ pub(super) fn current(
 ) -> Result<Option<SubmissionDetail>, Failure> {
     let Some(row) = recorded(sender)? else { return Ok(None) };
     let stays = args.track.is_none() || args.track == row.track;
-    match (row.status.as_str(), stays && is_recorded(index, &row)) {
-        ("queued" | "on_trial" | "leading", true) => Ok(Some(row)),
-        ("leading", false) if rules_in_force(&sender.client)? >= 2 => {
+    match (&row.status, stays && is_recorded(index, &row)) {
+        (EntryStatus::Queued | EntryStatus::OnTrial | EntryStatus::Leading, true) => Ok(Some(row)),
+        (EntryStatus::Leading, false) if rules_in_force(&sender.client)? >= 2 => {
             if args.give_up_lead {
                 return Ok(None);
             }
@@ -94,8 +94,8 @@ pub(super) fn current(
             }
             Err(Failure::check(Code::RULE_FROZEN, message).with_hint(hint))
         }
-        (status @ ("on_trial" | "leading"), false) => {
-            let refusal = Refusal::Frozen { is_leading: status == "leading" };
+        (status @ (EntryStatus::OnTrial | EntryStatus::Leading), false) => {
+            let refusal = Refusal::Frozen { is_leading: *status == EntryStatus::Leading };
             Err(Failure::check(Code::RULE_FROZEN, format!("cannot submit: {refusal}")))
         }
         _ => Ok(None),
@@ -103,7 +103,7 @@ pub(super) fn current(
 }
 
 fn rules_in_force(client: &Client) -> Result<u64, Failure> {
-    let now: InForce = unless_busy(|| client.get("/v1/parameters"))?;
+    let now = client.parameters()?;
     let rules = Declaration::known("rules").number;
     Ok(now.parameters.iter().find(|row| row.number == rules).map_or(1, |row| row.value.0))
 }
@@ -125,19 +125,19 @@ pub(super) fn note_replacement(
 ) -> Result<(), Failure> {
     let Some(old) = recorded(sender)? else { return Ok(()) };
     let goal = if has_heats(&sender.client)? { "the next heat" } else { "the back of the queue" };
-    output::note(&match old.status.as_str() {
-        "queued" => format!("This replaces your queued submission, and goes to {goal}."),
-        "leading" if old.private => format!(
+    output::note(&match &old.status {
+        EntryStatus::Queued => format!("This replaces your queued submission, and goes to {goal}."),
+        EntryStatus::Leading if old.private => format!(
             "This ends your lead, which publishes a winner made under rules 3 or later. The new files go to {goal}."
         ),
-        "leading" => format!("This ends your lead, and goes to {goal}."),
+        EntryStatus::Leading => format!("This ends your lead, and goes to {goal}."),
         _ if is_recorded(index, &old) => {
             "These files have had their trial; entering them again.".into()
         }
         _ => return Ok(()),
     });
 
-    if old.status == "queued" && rules_in_force(&sender.client)? == 5 {
+    if old.status == EntryStatus::Queued && rules_in_force(&sender.client)? == 5 {
         output::note(&format!(
             "warning: if a sponsor's prize counts from submission, it will count from now, not from \
              epoch {}.",

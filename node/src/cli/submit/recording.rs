@@ -13,7 +13,6 @@ use ganglion_config::pow::{self, Progress, Search};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{Digest, Operation, RegistryOp};
 
-use crate::api::types::Status;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::no_randomness;
 use crate::cli::output;
@@ -21,7 +20,7 @@ use crate::cli::submission::terms;
 use crate::cli::wallet::journal::Journal;
 use crate::cli::wallet::nonces::valid_until;
 use crate::cli::wallet::register::progress_text;
-use crate::cli::wallet::sending::{Sender, Signer, unless_busy};
+use crate::cli::wallet::sending::{Sender, Signer};
 use crate::cli::wallet::signed::Signed;
 use crate::cli::wallet::tracker::{PAUSE, Resolution, Stall};
 use crate::keys::KeyPair;
@@ -61,7 +60,7 @@ impl Recorder<'_> {
         if !is_needed()? {
             return Ok(());
         }
-        let status: Status = unless_busy(|| sender.client.get("/v1/status"))?;
+        let status = sender.client.status()?;
         let operation = self.operation(pow_nonce);
         let valid_until = valid_until(&status, false);
         let op = RegistryOp { signer: self.signer.public, nonce, valid_until, operation };
@@ -110,7 +109,7 @@ impl Recorder<'_> {
         output::note("Another operation of the hotkey is pending; waiting for its cut.");
         let mut stall = Stall::new();
         loop {
-            let status: Status = unless_busy(|| self.sender.client.get("/v1/status"))?;
+            let status = self.sender.client.status()?;
             if stall.advanced(&status) {
                 return Ok(());
             }

@@ -16,7 +16,6 @@ use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 use crate::api::Client;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::submission::archive_failure;
-use crate::cli::wallet::sending::unless_busy;
 use crate::units::show_bytes;
 
 /// Maximum attempts to begin an upload. The node first verifies the parts that it already has,
@@ -106,7 +105,7 @@ pub(super) fn upload(client: &Client, entry: &Entry) -> Result<(), Failure> {
     let mut attempts = 0;
     let Holding { commitment, held_bytes, .. } = loop {
         attempts += 1;
-        match unless_busy(|| client.post_bytes("/v1/uploads", &bytes)) {
+        match client.begin_upload(&bytes) {
             Err(error) if error.status() == Some(504) && attempts < BEGIN_ATTEMPTS => {}
             begun => break begun?,
         }
@@ -120,8 +119,7 @@ pub(super) fn upload(client: &Client, entry: &Entry) -> Result<(), Failure> {
         line.show(&format!("handing it to the node: {sent} of {}", show_bytes(size)));
         part.resize((range.end - range.start) as usize, 0);
         archive.read_exact_at(&mut part, range.start).map_err(spool_failure)?;
-        let route = format!("/v1/uploads/{commitment}/parts/{number}");
-        unless_busy(|| client.post_bytes::<Holding>(&route, &part))?;
+        client.upload_part(&commitment, number, &part)?;
     }
     Ok(())
 }

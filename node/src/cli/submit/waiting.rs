@@ -5,14 +5,12 @@ use ganglion_base::exit::Failure;
 
 use super::record::has_heats;
 use crate::api::Client;
-use crate::api::types::Registration;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::join::enroll::{Step, poll};
-use crate::cli::wallet::sending::unless_busy;
 
 /// Returns whether every uid of a competition with heats is protected, as those with entries are.
 pub(crate) fn lacks_uid(client: &Client) -> Result<bool, Failure> {
-    let now: Registration = unless_busy(|| client.get("/v1/registration"))?;
+    let now = client.registration()?;
     Ok(now.allowed && now.free == 0 && now.replaces.is_none() && has_heats(client)?)
 }
 

@@ -1,7 +1,6 @@
 //! Checks a revision's side effects, and warns proposers and voters before they sign.
 
 use ganglion_api::Client;
-use ganglion_api::seats::Seats;
 use ganglion_base::diagnostics::Code;
 use ganglion_config::parameters;
 use ganglion_package::check_pinned;
@@ -185,7 +184,7 @@ pub(super) fn restrict_seats(
     let least = match genesis {
         Some(genesis) => genesis.private_stake_threshold().get(),
         // The API does not have the genesis stake, which is usually less than today's.
-        None if old == 0 => client.get::<Seats>("/v1/seats")?.committee_rao.0 / THRESHOLD_DIVISOR,
+        None if old == 0 => client.seats()?.committee_rao.0 / THRESHOLD_DIVISOR,
         None => old,
     };
     if old < least {
@@ -222,7 +221,7 @@ pub(super) fn suggest_safer_values(client: &Client, now: &InForce, changes: &[Ch
         safer.push(format!("{}=true", APPROVAL.name));
     }
     if is_off(STAKE_THRESHOLD)
-        && let Ok(seats) = client.get::<Seats>("/v1/seats")
+        && let Ok(seats) = client.seats()
     {
         let threshold = Rao::new(seats.committee_rao.0 / THRESHOLD_DIVISOR);
         safer.push(format!("{}={threshold}", STAKE_THRESHOLD.name));

@@ -1,9 +1,9 @@
 //! The values that `subnet show` takes from a running node, if there is one.
 
+use ganglion_api::states::NodeRole;
 use ganglion_types::{Change, Manifest, Parameters, Role};
 
 use crate::api::Client;
-use crate::api::types::{InForce, Metagraph, Status};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -50,10 +50,10 @@ impl Current {
 
     /// Fetches the current values. Returns `None` if the node belongs to another subnet.
     pub(crate) fn in_force(client: &Client, manifest: &Manifest) -> Result<Option<Self>, Failure> {
-        if client.get::<Status>("/v1/status")?.subnet != manifest.subnet_id().to_hex() {
+        if client.status()?.subnet != manifest.subnet_id().to_hex() {
             return Ok(None);
         }
-        let now: InForce = client.get("/v1/parameters")?;
+        let now = client.parameters()?;
         let mut values = Parameters::of(manifest);
         for row in &now.parameters {
             // Setting an unchanged value could add a table that the subnet does not have.
@@ -62,11 +62,11 @@ impl Current {
                 let _ = values.set(&Change { parameter: row.number, value: row.value.0 });
             }
         }
-        let rows = client.get::<Metagraph>("/v1/metagraph")?.rows;
+        let rows = client.metagraph()?.rows;
         let validators = rows.iter().filter(|row| row.permit && row.active);
         let members = Members {
             validators: validators.map(|row| (row.uid.into(), row.stake_rao.0)).collect(),
-            miners: Some(rows.iter().filter(|row| row.role == Role::Miner.name()).count()),
+            miners: Some(rows.iter().filter(|row| row.role == NodeRole::Miner).count()),
         };
         let mut task = manifest.task.clone();
         task.params = now.task_params.as_ref().map(super::task_params::from_json).transpose()?;

@@ -1,7 +1,7 @@
 //! What a full heat costs a competition: the wait of a newcomer, and a validator's disk and bandwidth.
 
 use ganglion_api::estimate::Period;
-use ganglion_api::types::Status;
+use ganglion_api::states::NodeRole;
 use ganglion_consensus::ledger::HeatTerms;
 use ganglion_types::{Change, Hyperparameters, Manifest, Parameters, Role};
 
@@ -131,8 +131,8 @@ pub(super) fn require_room(node: &Joined, changes: &[Change]) -> Result<(), Fail
     changes.iter().for_each(|change| _ = values.set(change));
     let after = Manifest { hyperparameters: values.hyperparameters, ..node.manifest.clone() };
 
-    let status = node.client().and_then(|client| client.get::<Status>("/v1/status").ok());
-    let validates = status.is_some_and(|status| status.role == Role::Validator.name());
+    let status = node.client().and_then(|client| client.status().ok());
+    let validates = status.is_some_and(|status| status.role == NodeRole::Validator);
     if validates && room::needed(&after) > room::needed(&node.manifest) {
         room::require(&node.config, &after)?;
     }

@@ -8,7 +8,6 @@ use ganglion_config::invitation::{Invitation, InvitationError, PeerAddress, Scop
 use ganglion_persist::snapshots::Checkpoint;
 use serde_json::json;
 
-use crate::api::types::Status;
 use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -41,9 +40,9 @@ pub(crate) struct InviteArgs {
 
 pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
-    let status: Status = client.get("/v1/status")?;
+    let status = client.status()?;
     let report: InvitationReport = client
-        .get("/v1/invitation")
+        .invitation()
         .map_err(|error| with_hint(error, 404, "Let the node listen on a TCP address."))?;
     let mut invitation: Invitation = report.line.parse().map_err(|error: InvitationError| {
         Failure::environment(Code::NODE_ANSWER, format!("the node sent an {error}"))
@@ -63,8 +62,8 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
     }
 
     if let Some(Checkpoint::Cut(epoch, id)) = args.checkpoint
-        && let Ok(own) = client.get_value(&format!("/v1/epochs/{epoch}/cut"))
-        && own["cut"] != id.to_hex()
+        && let Ok(own) = client.epoch_cut(epoch.get())
+        && own.cut != id.to_hex()
     {
         output::note(&format!("Warning: this node has another cut for epoch {epoch}."));
     }

@@ -65,7 +65,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let sender = &voter.sender;
     let before = &voter.report;
     let signer = voter.signer.address();
-    let report: &InForce = &sender.client.get("/v1/parameters")?;
+    let report: &InForce = &sender.client.parameters()?;
 
     check_changes(&voter, report, &mut changes)?;
 
@@ -154,7 +154,7 @@ pub(crate) fn send_proposal(voter: &Voter<'_>, operation: Operation) -> Result<(
     let before = &voter.report;
     let signer = voter.signer.address();
     voter.send(operation, |sender| {
-        let after: Revisions = sender.client.get("/v1/revisions")?;
+        let after = sender.client.revisions()?;
         // Find our revision: the newest one by this signer that did not exist before.
         let known = |id: u64| before.revisions.iter().any(|revision| revision.id == id);
         let mine = |revision: &&RevisionRow| revision.proposer == signer && !known(revision.id);
@@ -184,7 +184,7 @@ pub(crate) fn send_approval(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
     }
 
     voter.send(Operation::Approve { revision: id }, |sender| {
-        let after: Revisions = sender.client.get("/v1/revisions")?;
+        let after = sender.client.revisions()?;
         Ok(revision_summary(
             after.revisions.iter().find(|revision| revision.id == id),
             &after,

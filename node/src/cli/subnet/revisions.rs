@@ -5,14 +5,13 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::TrackRule;
-use ganglion_api::types::Revisions;
-use serde_json::{Value, json};
+use ganglion_api::types::{InForce, Revisions};
 
 use super::fields::with_duration;
 use super::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
 use super::{consequences, task_params, tracks};
 use crate::api::Client;
-use crate::api::types::{Amount, InForce, RevisionRow};
+use crate::api::types::{Amount, RevisionRow};
 use crate::cli::common::api::{ApiArgs, Rows, short, units};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
@@ -41,20 +40,18 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
     Freshness::of(&client).warn();
     let tracks = tracks::in_force(&client)?;
     if global.json {
-        let mut value = client.get_value("/v1/parameters")?;
-        if !tracks.is_empty() && value.is_object() {
-            value["tracks"] = json!(Vec::from_iter(tracks.0.iter().map(TrackRule::from)));
-        }
-        return print(value, "ganglion/parameters/1");
+        let tracks = tracks.0.iter().map(TrackRule::from).collect();
+        let report = Parameters { in_force: client.parameters()?, tracks };
+        return output::print_json(&output::tagged("ganglion/parameters/1", report));
     }
-    let report: InForce = client.get("/v1/parameters")?;
+    let report = client.parameters()?;
     let mut rows = Rows::new(&["NAME", ">VALUE", "UNIT", "CHANGED BY", ">AT GENESIS"]);
     let shown = |row: &&crate::api::types::ParameterRow| !args.changed || row.text != row.genesis;
     for row in report.parameters.iter().filter(shown) {
         let genesis = if row.text == row.genesis { "" } else { &row.genesis };
         let unit = with_duration(&row.unit, report.duration_ms(row.number));
         rows.add(
-            [&row.name, &row.text, &unit, &row.class]
+            [&row.name, &row.text, &unit, &row.class.to_string()]
                 .map(Cell::new)
                 .into_iter()
                 .chain([Cell::new(genesis)]),
@@ -67,14 +64,11 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
 pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     Freshness::of(&client).warn();
+    let exact = client.revisions()?;
     if global.json {
-        return print(client.get_value("/v1/revisions")?, "ganglion/revisions/1");
+        return output::print_json(&output::tagged("ganglion/revisions/1", exact));
     }
-
-    let value = client.get_value("/v1/revisions")?;
-    // Keep an unescaped copy for comparing task params, which are escaped when rendered.
-    let exact: Revisions = client.typed(value.clone())?;
-    let report: Revisions = client.typed(output::escaped(value))?;
+    let report = output::escaped(exact.clone())?;
     let clock = EpochClock::now(&client)?;
 
     let mut text = String::new();
@@ -128,17 +122,18 @@ fn voters(report: &Revisions) -> String {
     rows.render()
 }
 
-fn print(mut value: Value, schema: &str) -> Result<(), Failure> {
-    if let Value::Object(fields) = &mut value {
-        fields.insert("schema".into(), schema.into());
-    }
-    output::print_json(&value)
+#[derive(serde::Serialize)]
+struct Parameters {
+    #[serde(flatten)]
+    in_force: InForce,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tracks: Vec<TrackRule>,
 }
 
 /// Formats a revision's changes as newline-terminated lines.
 pub(crate) fn changes(client: &Client, revision: &RevisionRow) -> Result<String, Failure> {
     if let Some(proposed) = &revision.task_params {
-        let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
+        let current = client.parameters()?.task_params.unwrap_or_default();
         let from = task_params::from_json(&current)?;
         let to = task_params::from_json(proposed)?;
         return Ok(super::upgrade::describe(&from, &to));
@@ -149,7 +144,7 @@ pub(crate) fn changes(client: &Client, revision: &RevisionRow) -> Result<String,
         .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
         .collect();
     let mut text = format!("{}\n", ganglion_base::text::line(&changes.join(", ")));
-    let now: InForce = client.get("/v1/parameters")?;
+    let now = client.parameters()?;
     let proposed = consequences::changes_of(revision);
     for line in consequences::durations(&now, &proposed) {
         let _ = writeln!(text, "  period     {line}");

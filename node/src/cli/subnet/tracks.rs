@@ -1,7 +1,7 @@
 //! Tracks in the commands of `ganglion subnet`.
 
 use ganglion_api::types::{InForce, Revisions};
-use ganglion_api::{LastUpgrade, TrackRule, TracksReport, track_changes};
+use ganglion_api::{LastUpgrade, TrackRule, track_changes};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_config::TrackChanges;
@@ -16,7 +16,7 @@ use crate::cli::output;
 
 /// Fetches the tracks in force.
 pub(crate) fn in_force(client: &Client) -> Result<Tracks, Failure> {
-    from_rules(client.get::<TracksReport>("/v1/tracks")?.tracks.iter().map(|row| &row.rule))
+    from_rules(client.tracks()?.tracks.iter().map(|row| &row.rule))
 }
 
 /// The tracks after all revisions that are already decided.

@@ -100,7 +100,7 @@ fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
 /// Warns of a revision's consequences, and returns the parameters in force.
 pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<InForce, Failure> {
     let revision = voter.report.revisions.iter().find(|row| row.id == id);
-    let now: InForce = voter.sender.client.get("/v1/parameters")?;
+    let now = voter.sender.client.parameters()?;
     let changes = revision.map_or_default(consequences::changes_of);
     consequences::check_validators(&now, &changes)?;
     consequences::check_test_data(&voter.sender.client, &now, &changes)?;

@@ -35,7 +35,7 @@ pub(crate) struct Voter<'a> {
 impl<'a> Voter<'a> {
     pub(crate) fn new(global: &'a Global, args: &'a VoterArgs) -> Result<Self, Failure> {
         let sender = Sender::new(global, &args.sign.send)?;
-        let report: Revisions = sender.client.get("/v1/revisions")?;
+        let report = sender.client.revisions()?;
         let signer = match &args.hotkey {
             Some(_) if report.hotkey_voters.is_empty() => return Err(no_hotkey_votes(&report)),
             Some(name) => sender.hotkey(name)?.0,

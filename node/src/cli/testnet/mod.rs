@@ -316,7 +316,7 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
 
     let report = run?;
     if global.json {
-        output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?)?;
+        output::print_json(&report)?;
     } else {
         output::print(&format!("\n{}", report.text()))?;
     }
@@ -464,7 +464,7 @@ fn load(global: &Global, args: &LoadArgs) -> Result<(), Failure> {
     let plan = Plan { operations: args.operations, epochs: args.epochs, seed: args.seed };
     let report = Load::new(&layout, &read_state(&layout)?, plan)?.run(plan, output::note)?;
     if global.json {
-        return output::print_json(&serde_json::to_value(&report).map_err(anyhow::Error::new)?);
+        return output::print_json(&report);
     }
     output::print(&report.text())
 }

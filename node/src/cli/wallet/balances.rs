@@ -11,7 +11,7 @@ use crate::cli::exit::Failure;
 
 /// Reports a coldkey's balance and, if a hotkey is given, its active and pending stake there.
 pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result<Summary, Failure> {
-    let account: Account = match client.get(&format!("/v1/accounts/{coldkey}")) {
+    let account: Account = match client.account(coldkey, None) {
         Err(error) if error.status() == Some(404) => return Ok(closed(coldkey)),
         account => account?,
     };

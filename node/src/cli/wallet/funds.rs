@@ -1,16 +1,15 @@
 //! `ganglion stake`, `unstake` and `transfer`: moving a coldkey's funds.
 
 use clap::Args;
-use ganglion_api::{Client, Ledger};
+use ganglion_api::Client;
 use ganglion_types::{Hotkey, Operation, Rao};
 
 use super::balances;
 use super::receiver::{ConfirmArgs, Receiver};
 use super::sending::{ColdkeyArgs, Sender};
-use crate::cli::Global;
 use crate::cli::common::address::{coldkey, own_hotkey};
 use crate::cli::exit::Failure;
-use crate::cli::output;
+use crate::cli::{Global, output};
 
 /// Arguments shared by the commands that move stake.
 #[derive(Debug, Args)]
@@ -111,7 +110,7 @@ impl StakeMove {
 
 /// Warns if the ledger is so large that opening an entry burns a fee.
 fn warn_of_fee(client: &Client, opening: &str) {
-    let fee = client.get::<Ledger>("/v1/ledger").ok().and_then(|all| all.opening_fee_rao);
+    let fee = client.ledger().ok().and_then(|all| all.opening_fee_rao);
     if let Some(fee) = fee.filter(|fee| fee.0 > 0) {
         output::note(&format!(
             "Warning: the ledger is large, so about {} units of {opening} are burned.",

@@ -1,13 +1,14 @@
 //! `ganglion serve` and `deregister`: operations that a hotkey signs for its own uid.
 
 use clap::Args;
+use ganglion_api::states::NodeRole;
 use ganglion_types::{Operation, Role};
 use serde_json::json;
 
+use super::balances;
 use super::lead_warning::LeadArgs;
-use super::role::{RoleFlag, SeedArgs};
+use super::role::{self, RoleFlag, SeedArgs};
 use super::sending::{SendArgs, Sender};
-use super::{balances, role};
 use crate::cli::Global;
 use crate::cli::common::address::given_or_only;
 use crate::cli::exit::Failure;
@@ -65,7 +66,7 @@ pub(crate) fn serve(global: &Global, args: &ServeArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.send)?.confirmed(args.lead.yes);
     let name = given_or_only(global, KeyKind::Hotkey, args.hotkey.as_deref())?;
     let (signer, row) = sender.hotkey(&name)?;
-    let is_validator = row.role == Role::Validator.name();
+    let is_validator = row.role == NodeRole::Validator;
     let now = if is_validator { Role::Validator } else { Role::Miner };
     let role = args.role.map_or(now, Role::from);
     let draft = Operation::Serve { role, seed_tail: role::draft_tail(role) };

@@ -13,7 +13,7 @@ use ganglion_subnet::pool::Pool;
 use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp};
 
 use super::journal::Journal;
-use super::sending::{Sender, Signer, unless_busy};
+use super::sending::{Sender, Signer};
 use super::signed::Signed;
 use super::tracker::{PAUSE, Resolution, Stall, Tracker, window};
 use crate::api::types::{Account, Status};
@@ -99,7 +99,7 @@ impl Sender<'_> {
             };
             // Read the status after the nonces, so that each nonce is either within this epoch's
             // window or already used.
-            let status: Status = unless_busy(|| self.client.get("/v1/status"))?;
+            let status = self.client.status()?;
             let valid_until = valid_until(&status, self.args.nonce.is_some());
             for nonce in nonces {
                 let operation = operation.clone();

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use ganglion_api::OutcomeKind;
+use ganglion_api::states::OpState;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_types::ItemId;
@@ -10,7 +11,7 @@ use serde_json::json;
 use super::describe::operation_text;
 use super::journal::{Entry, Journal};
 use super::lead_warning::{self, LeadArgs};
-use super::sending::{check, unless_busy};
+use super::sending::check;
 use super::signed::Signed;
 use super::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use crate::api::types::{OpStatus, Status};
@@ -60,9 +61,9 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
     }
     let client = args.api.client(global)?;
     Freshness::of(&client).warn();
-    let status: Status = unless_busy(|| client.get("/v1/status"))?;
+    let status = client.status()?;
     let Some((journal, signed, entry)) = recorded else {
-        let op = unless_busy(|| client.get(&format!("/v1/ops/{id}")))?;
+        let op = client.operation(&id, None, None)?;
         if args.resend && executed(&op).is_none() {
             return Err(not_recorded(&id));
         }
@@ -72,7 +73,7 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
         let message = format!("operation {id} is signed for subnet {}", signed.subnet());
         return Err(Failure::input(Code::RULE_SUBNET, message));
     }
-    let op = unless_busy(|| signed.status(&client))?;
+    let op = signed.status(&client)?;
     if !args.resend || executed(&op).is_some() {
         return report(global, (&op, &status), Some(&signed), entry);
     }
@@ -89,7 +90,7 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
 
 fn resend(global: &Global, mut tracker: Tracker<'_>) -> Result<(), Failure> {
     let resolution = tracker.follow(true, true)?;
-    let op = unless_busy(|| tracker.signed.status(tracker.client))?;
+    let op = tracker.signed.status(tracker.client)?;
     let report = describe(global, &op, Some(&tracker.signed));
     tracker.close(&resolution, &report)
 }
@@ -130,7 +131,9 @@ fn report(
         (None, _) if expired && is_unexecuted(op) => {
             Err(no_effect(Code::OPERATION_EXPIRED, "it expired"))
         }
-        (None, Some(reason)) if op.state != "pending" => Err(no_effect(Code::NOT_DONE, reason)),
+        (None, Some(reason)) if op.state != OpState::Pending => {
+            Err(no_effect(Code::NOT_DONE, reason))
+        }
         (None, _) if is_unexecuted(op) => {
             let message =
                 format!("operation {id} has had no effect so far, and may still take effect");
@@ -166,9 +169,9 @@ fn describe(global: &Global, op: &OpStatus, signed: Option<&Signed>) -> String {
         return format!("{}\n", text::json(&format!("{record:#}")));
     }
 
-    let state = match op.state.as_str() {
-        "absent" => "in no cut, and not pending at this node",
-        state => state,
+    let state = match &op.state {
+        OpState::Absent => "in no cut, and not pending at this node",
+        state => state.name(),
     };
     let lines = [
         ("id", Some(op.id.clone())),

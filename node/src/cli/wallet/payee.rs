@@ -4,15 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
 use clap::Args;
-use ganglion_api::submissions::Records;
-use ganglion_api::{PayeesReport, PrizesReport};
+use ganglion_api::PrizesReport;
 use ganglion_base::diagnostics::Code;
 use ganglion_chain::prize::{Account, Note};
 use ganglion_types::{Coldkey, Operation};
 use serde_json::json;
 
 use super::balances;
-use super::sending::{SendArgs, Sender, unless_busy};
+use super::sending::{SendArgs, Sender};
 use crate::api::Client;
 use crate::cli::common::address::{coldkey_or_default, local_key};
 use crate::cli::common::key_cache;
@@ -98,20 +97,20 @@ fn refused(message: String) -> Failure {
 }
 
 pub(crate) fn prizes(client: &Client) -> Result<PrizesReport, Failure> {
-    Ok(unless_busy(|| client.get("/v1/prizes"))?)
+    Ok(client.prizes()?)
 }
 
 /// Returns the node's notes by coldkey and chain, each with its signature checked.
 pub(crate) fn known_notes(client: &Client) -> Result<BTreeMap<(Coldkey, u64), Note>, Failure> {
     let mut all = BTreeMap::new();
-    let mut query = String::new();
+    let mut after = None;
     for _ in 0..PAGES_MAX {
-        let page: PayeesReport = unless_busy(|| client.get(&format!("/v1/payees{query}")))?;
+        let page = client.payees(after.as_deref())?;
         let notes = page.notes.iter().filter_map(|text| text.parse::<Note>().ok());
         all.extend(notes.map(|note| ((note.coldkey, note.chain_id), note)));
 
         let Some(next) = page.next.and_then(|next| next.parse::<Coldkey>().ok()) else { break };
-        query = format!("?after={next}");
+        after = Some(next.to_string());
     }
     Ok(all)
 }
@@ -308,7 +307,7 @@ pub(crate) fn publish(
     }
 
     let value = note.to_string();
-    let own: Records = unless_busy(|| client.get(&format!("/v1/records?participant={}", row.uid)))?;
+    let own = client.records(Some(&row.uid.to_string()), None)?;
     if !own.records.iter().any(|it| it.name == Note::RECORD && it.value.as_ref() == Some(&value)) {
         let record = Operation::SetRecord { name: Note::RECORD.into(), value: value.into() };
         sender.send(&signer, record, |_| {

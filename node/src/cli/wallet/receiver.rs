@@ -5,9 +5,9 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_types::Coldkey;
 
-use super::sending::{SendArgs, unless_busy};
+use super::sending::SendArgs;
 use crate::api::Client;
-use crate::api::types::{Account, Metagraph};
+use crate::api::types::Account;
 use crate::cli::common::address::{is_local_hotkey, local_name, require_spendable};
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
@@ -91,7 +91,7 @@ impl Receiver {
 
 /// Returns the account of an address, if it has one.
 pub(crate) fn account(client: &Client, address: &str) -> Result<Option<Account>, Failure> {
-    match unless_busy(|| client.get(&format!("/v1/accounts/{address}"))) {
+    match client.account(address, None) {
         Err(error) if error.status() == Some(404) => Ok(None),
         account => Ok(Some(account?)),
     }
@@ -103,7 +103,7 @@ pub(crate) fn hotkey_role(
     client: &Client,
     address: &Coldkey,
 ) -> Result<Option<String>, Failure> {
-    let graph: Metagraph = unless_busy(|| client.get("/v1/metagraph"))?;
+    let graph = client.metagraph()?;
     let text = address.to_string();
     Ok(match graph.rows.iter().find(|row| row.hotkey == text) {
         Some(row) => {

@@ -9,7 +9,7 @@ use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
 use serde_json::json;
 
 use super::balances;
-use super::sending::{SendArgs, Sender, unless_busy};
+use super::sending::{SendArgs, Sender};
 use crate::api::Client;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, Rows, short};
@@ -87,7 +87,7 @@ fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure
     let sender = Sender::new(global, &args.send)?;
     let (signer, row) = sender.hotkey(args.hotkey.as_ref().unwrap_or(&sender.status.hotkey))?;
     if value.is_empty() && !args.send.force {
-        let own = fetch(&sender.client, &format!("participant={}&", row.uid))?;
+        let own = fetch(&sender.client, Some(&row.uid.to_string()))?;
         if own.per_uid > 0 && own.records.iter().all(|record| record.name != args.name) {
             let message = format!("nothing to delete: uid {} has no record {}", row.uid, args.name);
             return Err(Failure::check(Code::NOT_FOUND, message)
@@ -98,11 +98,9 @@ fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure
     sender.send(&signer, record, |_| Ok(balances::summary("", "name", json!(args.name))))
 }
 
-/// Fetches all pages of records. `filter` is a query prefix that is empty or ends with `&`.
-fn fetch(client: &Client, filter: &str) -> Result<Records, Failure> {
-    let page = |from: u16| {
-        unless_busy(|| client.get::<Records>(&format!("/v1/records?{filter}from={from}")))
-    };
+/// Fetches all pages of records.
+fn fetch(client: &Client, participant: Option<&str>) -> Result<Records, Failure> {
+    let page = |from| client.records(participant, Some(from));
     let mut all = page(0)?;
     let mut from = 0;
     while let Some(next) = all.next.take().filter(|next| *next > from) {
@@ -116,10 +114,11 @@ fn fetch(client: &Client, filter: &str) -> Result<Records, Failure> {
 
 fn list(global: &Global, api: &ApiArgs, only: Option<&str>) -> Result<(), Failure> {
     let only = only.map(|text| participant(global, text)).transpose()?;
-    let filter = only.map_or_default(|id| format!("participant={id}&"));
+
     let client = api.client(global)?;
     Freshness::of(&client).warn();
-    let Records { epoch, per_uid, records, .. } = fetch(&client, &filter)?;
+    let Records { epoch, per_uid, records, .. } =
+        fetch(&client, only.map(|id| id.to_string()).as_deref())?;
     if global.json {
         let schema = "ganglion/records/1";
         return output::print_json(

@@ -15,17 +15,17 @@ use ganglion_types::{
 };
 use serde_json::json;
 
+use super::burn;
 use super::consent::ConsentArgs;
 use super::hints::refusal;
 use super::journal::Journal;
 use super::receiver::{ConfirmArgs, Receiver};
-use super::role::{RoleFlag, SeedArgs};
-use super::sending::{SendArgs, Sender, after_success, rendered};
+use super::role::{self, RoleFlag, SeedArgs};
+use super::sending::{self, SendArgs, Sender, after_success, rendered};
 use super::signed::Signed;
 use super::tracker::{Decision, Resolution, Tracker};
-use super::{burn, role, sending};
 use crate::api::Client;
-use crate::api::types::{Metagraph, Registration, Status};
+use crate::api::types::Registration;
 use crate::cli::common::address::{given_or_only, local_key};
 use crate::cli::common::api::coldkey;
 use crate::cli::common::clock::EpochClock;
@@ -128,7 +128,7 @@ struct Applicant<'a> {
 pub(crate) fn run(global: &Global, args: &RegisterArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.send)?;
     // Report a full or closed subnet before prompting for a password.
-    let registration: Registration = sender.client.get("/v1/registration")?;
+    let registration = sender.client.registration()?;
     require_capacity(&registration)?;
     if args.burn {
         burn::run(global, &sender, args, &registration)
@@ -204,7 +204,7 @@ impl NewMiner {
         coldkey_name: &str,
         confirm: ConfirmArgs,
     ) -> Result<Self, Failure> {
-        let registration: Registration = sender.client.get("/v1/registration")?;
+        let registration = sender.client.registration()?;
         // A full competition frees a uid only later, and its questions must not come after that wait.
         let must_wait = crate::cli::submit::waiting::lacks_uid(&sender.client)?;
         if !must_wait {
@@ -237,7 +237,7 @@ impl NewMiner {
         let client = &sender.client;
         let journal = sender.journal(draft.hotkey.as_bytes());
         let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
-        let applied = applicant.apply(client.get("/v1/registration")?);
+        let applied = applicant.apply(client.registration()?);
         let registered = applied.and_then(|(tracker, resolution)| tracker.close(&resolution, ""));
         // An interrupted earlier run may already have registered the hotkey.
         match registered {
@@ -305,7 +305,7 @@ fn require_capacity(registration: &Registration) -> Result<(), Failure> {
 }
 
 pub(crate) fn uid_of(client: &Client, hotkey: &str) -> Result<Option<u16>, Failure> {
-    let graph: Metagraph = client.get("/v1/metagraph")?;
+    let graph = client.metagraph()?;
     Ok(graph.rows.iter().find(|row| row.hotkey == hotkey).map(|row| row.uid))
 }
 
@@ -333,7 +333,7 @@ impl<'a> Applicant<'a> {
         let client = &self.sender.client;
         for _ in 0..ATTEMPTS_MAX {
             let (found, nonce) = self.work(registration)?;
-            let status: Status = client.get("/v1/status")?;
+            let status = client.status()?;
             let op = self.draft.operation(&found, nonce)?;
             let signed = Signed::new(self.sender.subnet, op, &self.pair, status.closing)?;
 
@@ -357,7 +357,7 @@ impl<'a> Applicant<'a> {
             };
             let changed =
                 |now: &Registration| now.prev != found.prev || now.difficulty != found.difficulty;
-            match is_refused.then(|| client.get("/v1/registration")) {
+            match is_refused.then(|| client.registration()) {
                 Some(Ok(now)) if changed(&now) => registration = now,
                 _ => return Ok((tracker, resolution?)),
             }
@@ -387,7 +387,7 @@ impl<'a> Applicant<'a> {
                     return ControlFlow::Continue(());
                 }
                 refreshed_at = Instant::now();
-                match self.sender.client.get::<Registration>("/v1/registration") {
+                match self.sender.client.registration() {
                     Ok(fresh) if fresh.prev != registration.prev => ControlFlow::Break(Ok(fresh)),
                     Ok(_) => ControlFlow::Continue(()),
                     // The node may be back before the work is done.

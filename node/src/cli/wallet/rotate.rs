@@ -1,13 +1,13 @@
 //! `ganglion rotate`: replaces the hotkey of a uid.
 
 use clap::Args;
+use ganglion_api::states::NodeRole;
 use ganglion_types::{Hotkey, Operation, Role};
 use serde_json::json;
 
 use super::balances;
 use super::consent::{self, ConsentArgs, Consenter};
 use super::sending::{ColdkeyArgs, Sender};
-use crate::api::types::Metagraph;
 use crate::cli::common::api::hotkey;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -57,10 +57,10 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         Ok(())
     };
     sender.send_confirmed(&signer, draft, warn, seal, |sender| {
-        let graph: Metagraph = sender.client.get("/v1/metagraph")?;
+        let graph = sender.client.metagraph()?;
         let row = graph.rows.iter().find(|row| row.hotkey == to.to_string());
         let uid = row.map_or_else(|| "The uid".into(), |row| format!("Uid {}", row.uid));
-        let is_validator = row.is_some_and(|row| row.role == Role::Validator.name());
+        let is_validator = row.is_some_and(|row| row.role == NodeRole::Validator);
         let has_key = sender.status.hotkey == to.to_string();
         let next = if has_key {
             "This node already runs with that key, and needs no restart.".into()

@@ -81,7 +81,7 @@ pub(crate) fn send_admission(
     let sender = Sender::new(global, &sign.send)?;
     let signer = sender.coldkey(&sign.coldkey(global))?;
     sender.send(&signer, Operation::Admit { hotkey }, |sender| {
-        let seats: Seats = sender.client.get("/v1/seats")?;
+        let seats = sender.client.seats()?;
         let row = row_of(&seats, &hotkey);
         let text = match row {
             Some(row) if row.admitted => "The validator is admitted and can receive stake.".into(),
@@ -96,7 +96,7 @@ pub(crate) fn send_admission(
 }
 
 fn validator_at(client: &Client, uid: u16) -> Result<Hotkey, Failure> {
-    let seats: Seats = client.get("/v1/seats")?;
+    let seats = client.seats()?;
     let Some(row) = seats.seats.iter().find(|row| row.uid == uid) else {
         return Err(Failure::input(Code::NOT_FOUND, format!("no validator has uid {uid}"))
             .with_hint("`ganglion seats` lists the validators."));
@@ -147,7 +147,7 @@ pub(super) fn warn_of_stake(client: &Client, operation: &Operation) {
     else {
         return;
     };
-    let Ok(seats) = client.get::<Seats>("/v1/seats") else { return };
+    let Ok(seats) = client.seats() else { return };
     let row = row_of(&seats, hotkey);
     if row.is_some_and(|row| row.admitted)
         && let Some(why) = why_idle(&seats, &hotkey.to_string(), amount.get())

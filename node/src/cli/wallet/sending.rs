@@ -14,12 +14,11 @@
 
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
-use std::time::{Duration, Instant};
 
 use clap::Args;
 use ganglion_api::OutcomeKind;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::{pause, text};
+use ganglion_base::text;
 use ganglion_types::ids::hex;
 use ganglion_types::{
     Body, Canonical as _, Coldkey, Hotkey, Item, Operation, RegistryOp, SubnetId,
@@ -32,9 +31,9 @@ use super::journal::{Entry, Journal};
 use super::nonces::{Nonces, valid_until};
 use super::receiver::account;
 use super::signed::Signed;
-use super::tracker::{Decision, PAUSE, Resolution, Tracker};
-use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, SubmitOp};
-use crate::api::{ApiError, Client};
+use super::tracker::{Decision, Resolution, Tracker};
+use crate::api::Client;
+use crate::api::types::{Account, MetagraphRow, OpCheck, Status, SubmitOp};
 use crate::cli::common::address::{coldkey_or_default, local_key};
 use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::common::clock::EpochClock;
@@ -48,9 +47,6 @@ use crate::keys::{KeyKind, KeyPair};
 
 /// Maximum times to sign an operation while other operations keep taking its nonce.
 const SIGNINGS_MAX: u32 = 32;
-/// How long a request is repeated while the node answers that it is busy.
-const BUSY_MAX: Duration = Duration::from_secs(20);
-
 /// Flags shared by all commands that send an operation.
 #[derive(Debug, Args)]
 pub(crate) struct SendArgs {
@@ -139,7 +135,7 @@ impl<'a> Sender<'a> {
         let client = args.api.client(global)?;
         let status = synced_status(&client)?;
         Freshness::from_status(&status).warn();
-        let status: Status = client.typed(status)?;
+
         let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
             Failure::environment(Code::NODE_ANSWER, "the node sent an invalid subnet id")
         })?;
@@ -172,8 +168,7 @@ impl<'a> Sender<'a> {
 
     pub(crate) fn account(&self, coldkey: &str) -> Result<Account, Failure> {
         let hint = "Name another key with --coldkey; `ganglion keys list` shows them.";
-        unless_busy(|| self.client.get(&format!("/v1/accounts/{coldkey}")))
-            .map_err(|error| with_hint(error, 404, hint))
+        self.client.account(coldkey, None).map_err(|error| with_hint(error, 404, hint))
     }
 
     /// Finds a local hotkey and fetches its metagraph row.
@@ -196,7 +191,7 @@ impl<'a> Sender<'a> {
 
     pub(crate) fn member(&self, hotkey: &Hotkey) -> Result<MetagraphRow, Failure> {
         let hotkey = hotkey.to_string();
-        let graph: Metagraph = unless_busy(|| self.client.get("/v1/metagraph"))?;
+        let graph = self.client.metagraph()?;
         graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
             let message = format!("{hotkey} is not registered as of epoch {}", graph.epoch);
             Failure::check(Code::RULE_NOT_REGISTERED, message)
@@ -415,20 +410,7 @@ pub(crate) fn check(
 ) -> Result<OpCheck, Failure> {
     let item = Item::unsigned(subnet, Body::RegistryOp(op.clone()));
     let request = SubmitOp { item: hex(&item.to_bytes()) };
-    Ok(unless_busy(|| client.post("/v1/ops/check", &request, None))?)
-}
-
-/// Retries an idempotent request for up to [`BUSY_MAX`] while the node responds with 503.
-pub(crate) fn unless_busy<T>(request: impl Fn() -> Result<T, ApiError>) -> Result<T, ApiError> {
-    let began = Instant::now();
-    loop {
-        match request() {
-            Err(error) if error.status() == Some(503) && began.elapsed() < BUSY_MAX => {
-                pause(PAUSE);
-            }
-            result => return result,
-        }
-    }
+    Ok(client.check_operation(&request)?)
 }
 
 /// Downgrades a failure to fetch details to a warning, because the operation has already succeeded.

@@ -1,7 +1,6 @@
 //! `ganglion set-track`: moves a miner to another track.
 
 use clap::Args;
-use ganglion_api::TracksReport;
 use ganglion_types::{Hotkey, Operation};
 
 use super::balances;
@@ -52,7 +51,7 @@ pub(crate) fn run(global: &Global, args: &SetTrackArgs) -> Result<(), Failure> {
 pub(crate) fn ensure(sender: &Sender<'_>, signer: &Signer, name: &str) -> Result<bool, Failure> {
     tracks::require_active(&tracks::in_force(&sender.client)?, name)?;
     let miner = sender.member(&Hotkey::new(signer.public))?;
-    let report: TracksReport = sender.client.get("/v1/tracks")?;
+    let report = sender.client.tracks()?;
 
     if let Some(old) = report.tracks.iter().find(|track| track.uids.contains(&miner.uid)) {
         if old.rule.name == name {
@@ -69,7 +68,7 @@ pub(crate) fn ensure(sender: &Sender<'_>, signer: &Signer, name: &str) -> Result
         }
     }
 
-    let coming = tracks::decided(&sender.client, &sender.client.get("/v1/revisions")?)?;
+    let coming = tracks::decided(&sender.client, &sender.client.revisions()?)?;
     if tracks::require_active(&coming, name).is_err() {
         output::note(&format!("Warning: a decided revision will retire the track {name}."));
     }

@@ -3,9 +3,9 @@
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::seats::Seats;
+use ganglion_api::states::NodeRole;
 use ganglion_api::types::Amount;
 use ganglion_base::diagnostics::Code;
-use serde_json::Value;
 
 use super::describe::percent;
 use super::receiver::hotkey_role;
@@ -50,15 +50,14 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
     let coldkey = coldkey(global, &coldkey_or_default(global, args.coldkey.as_deref()))?;
-    let path = format!("/v1/accounts/{coldkey}?from={}", args.from);
-    let value = client.get_value(&path);
-    if value.as_ref().is_err_and(|error| error.status() == Some(404))
+    let account = client.account(coldkey, Some(args.from));
+    if account.as_ref().is_err_and(|error| error.status() == Some(404))
         && let Ok(Some(role)) = hotkey_role(global, &client, &coldkey)
     {
         let message = format!("{coldkey} has no account: it is {role}");
         return Err(Failure::input(Code::NOT_FOUND, message).with_hint(Code::ADDRESS_ROLE.hint()));
     }
-    let mut value = value.map_err(|error| {
+    let account = account.map_err(|error| {
         let hint = if !ganglion_config::address::can_sign(coldkey.as_bytes()) {
             Code::ADDRESS_CANNOT_SIGN.hint()
         } else if freshness.is_current() {
@@ -71,19 +70,17 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
 
     let pay = Pay::of_coldkey(&client, coldkey);
     if global.json {
+        let mut value = output::to_value(&account)?;
         pay.add_to(&mut value);
-        if let Value::Object(fields) = &mut value {
-            fields.insert("schema".into(), "ganglion/wallet/1".into());
-        }
-        return freshness.print_json(value);
+        return freshness.print_json(&output::tagged("ganglion/wallet/1", value));
     }
 
-    let account: Account = client.typed(output::escaped(value))?;
+    let account = output::escaped(account)?;
     let mut text = text(&account, EpochClock::now(&client)?, args.long);
-    if let Ok(seats) = client.get("/v1/seats") {
+    if let Ok(seats) = client.seats() {
         text.push_str(&idle_stake(&account, &seats));
     }
-    if let Ok(earnings) = client.get(&format!("/v1/accounts/{coldkey}/earnings")) {
+    if let Ok(earnings) = client.account_earnings(coldkey) {
         section(&mut text, "Earnings, without rewards on delegated stake", earned(&earnings));
     }
     freshness.at(account.epoch).print(&(text + units_note(&client) + &pay.text()))
@@ -136,7 +133,7 @@ fn participants(account: &Account, address: &dyn Fn(&str) -> String) -> Option<R
     let headers = [">UID", "ROLE", "HOTKEY", ">OWN STAKE", ">DELEGATED", ">TAKE", ">PAID LAST"];
     let mut rows = Rows::new(&headers);
     for row in &account.participants {
-        let is_validator = row.role == "validator";
+        let is_validator = row.role == NodeRole::Validator;
         let validator_cell =
             |text: String| Cell::new(if is_validator { text } else { String::new() });
         rows.add([

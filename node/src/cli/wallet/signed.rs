@@ -6,7 +6,7 @@ use ganglion_types::ids::hex;
 use ganglion_types::{Body, Canonical as _, Item, RegistryOp, SubnetId, limits};
 use serde::{Deserialize, Serialize};
 
-use crate::api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpStatus, SubmitOp, SubmittedOp};
+use crate::api::types::{OpStatus, SubmitOp, SubmittedOp};
 use crate::api::{ApiError, Client};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::keys::KeyPair;
@@ -62,18 +62,12 @@ impl Signed {
     /// Submits the operation. With `exclusive`, the node rejects it if a pending operation uses its
     /// nonce.
     pub(crate) fn post(&self, client: &Client, exclusive: bool) -> Result<SubmittedOp, ApiError> {
-        let exclusive = if exclusive { "true" } else { "false" };
-        let headers =
-            [(IDEMPOTENCY_KEY, self.idempotency_key.as_str()), (EXCLUSIVE_NONCE, exclusive)];
         let body = SubmitOp { item: hex(&self.item.to_bytes()) };
-        client.typed(client.post_with_headers("/v1/ops", &headers, &body, Some(POST_TIMEOUT))?)
+        client.within(POST_TIMEOUT).submit_operation(&body, &self.idempotency_key, exclusive)
     }
 
     pub(crate) fn status(&self, client: &Client) -> Result<OpStatus, ApiError> {
-        let id = self.id();
-        let since = self.since;
-        let until = self.op.valid_until;
-        client.get(&format!("/v1/ops/{id}?since={since}&until={until}"))
+        client.operation(self.id(), Some(self.since), Some(self.op.valid_until.get()))
     }
 
     pub(crate) fn to_json(&self) -> serde_json::Result<Vec<u8>> {

@@ -8,6 +8,7 @@ use std::io::IsTerminal as _;
 use std::time::{Duration, Instant};
 
 use ganglion_api::OutcomeKind;
+use ganglion_api::states::OpState;
 use ganglion_base::diagnostics::{Code, Diagnose as _, Fault};
 use ganglion_base::pause;
 use ganglion_runtime::codes::FINAL_REFUSALS;
@@ -229,9 +230,9 @@ impl Tracker<'_> {
             }));
         }
 
-        let status: Status = self.client.get("/v1/status")?;
+        let status = self.client.status()?;
         let advanced = waiting.stall.advanced(&status);
-        waiting.send = advanced || op.state != "pending";
+        waiting.send = advanced || op.state != OpState::Pending;
         if advanced && is_gap(&op) {
             self.resend_lower_nonces();
         }
@@ -368,7 +369,7 @@ impl Tracker<'_> {
 
 /// Returns the outcome of an operation that a cut has finally decided.
 pub(crate) fn executed(op: &OpStatus) -> Option<Resolution> {
-    if op.state != "decided" || is_gap(op) {
+    if op.state != OpState::Decided || is_gap(op) {
         return None;
     }
     let epoch = op.epoch?;
@@ -386,9 +387,9 @@ fn is_gap(op: &OpStatus) -> bool {
 /// Returns whether the node confirms that no cut has executed the operation so far.
 pub(crate) fn is_unexecuted(op: &OpStatus) -> bool {
     // Without the epoch to search from, a node reports an expired operation as `unknown` with a reason.
-    matches!(op.state.as_str(), "pending" | "absent")
+    matches!(&op.state, OpState::Pending | OpState::Absent)
         || is_gap(op)
-        || (op.state == "unknown" && op.outcome.is_some())
+        || (op.state == OpState::Unknown && op.outcome.is_some())
 }
 
 /// Describes the current epoch's window, for a progress line.

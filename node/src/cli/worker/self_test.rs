@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
-use ganglion_api::about::SubnetInfo;
+use ganglion_api::states::NodeRole;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_config::intended_track;
@@ -114,10 +114,11 @@ impl Rules {
     }
 
     fn of_node(client: &Client, track: Option<&str>) -> Result<Self, Failure> {
-        let info: SubnetInfo = client.get("/v1/subnet")?;
+        let info = client.subnet()?;
         let track = chosen_track(client, track)?;
-        let Metagraph { rows, .. } = client.get("/v1/metagraph")?;
-        let validators = rows.iter().filter(|row| row.role == "validator" && row.permit).count();
+        let Metagraph { rows, .. } = client.metagraph()?;
+        let validators =
+            rows.iter().filter(|row| row.role == NodeRole::Validator && row.permit).count();
         Ok(Self {
             round: round(info.batch_size, validators, info.commit_deadline_ms),
             params: track_params(info.task_params, &tracks::in_force(client)?, track.as_deref())?,

@@ -7,6 +7,7 @@ mod writes;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use ganglion_api::ApiError;
+use ganglion_api::own_weights::OwnWeights;
 use parity_scale_codec::{DecodeAll, Encode};
 use schnorrkel::{ExpansionMode, Keypair, MiniSecretKey};
 use serde_json::{Value, json};
@@ -108,13 +109,14 @@ impl Node for Mutex<Script> {
         })
     }
 
-    fn set_weights(&self, body: &Value) -> Result<Value, ApiError> {
+    fn set_weights(&self, body: &Value) -> Result<OwnWeights, ApiError> {
         self.lock().unwrap().weights.push(body.clone());
         let entries =
             json!([{"uid": 3, "hotkey": "", "value": body["values"][3].as_u64().unwrap_or(0)}]);
         let dropped =
             (body["values"][1] == 9).then(|| json!({"uid": 1, "reason": "it has just left"}));
-        Ok(
+        crate::node::parse(
+            "",
             json!({"from_epoch": 0, "valid_until": 0, "entries": entries, "dropped": dropped.as_slice()}),
         )
     }

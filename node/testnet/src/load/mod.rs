@@ -9,9 +9,8 @@ mod report;
 
 use std::time::Duration;
 
-use ganglion_api::types::{
-    Account, Metagraph, OpStatus, Registration, Revisions, Status, SubmitOp, SubmittedOp,
-};
+use ganglion_api::states::OpState;
+use ganglion_api::types::{OpStatus, Status, SubmitOp, SubmittedOp};
 use ganglion_api::{ApiError, ApiToken, Client};
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::pause;
@@ -20,10 +19,11 @@ use ganglion_config::keys::{KeyError, KeyFile, KeyKind, Password};
 use ganglion_types::{Canonical as _, Coldkey, CutId, Rao, SubnetId};
 
 use self::generator::{Generator, LedgerView, Member, Random, Wallet};
-pub use self::report::{Counts, Report};
 use super::layout::Layout;
 use super::setup::{NodeRecord, State};
 use super::spec::Role;
+
+pub use self::report::{Counts, Report};
 
 /// Maximum number of operations per epoch.
 pub const OPERATIONS_MAX: u32 = 1_000;
@@ -133,7 +133,7 @@ impl Load {
             Ok::<_, ApiError>(Client::new(&node.api())?.with_token(token))
         };
         let nodes: Vec<Client> = running.map(client).collect::<Result<_, _>>()?;
-        let status: Status = nodes.first().ok_or_else(not_running)?.get("/v1/status")?;
+        let status: Status = nodes.first().ok_or_else(not_running)?.status()?;
         let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(not_running)?;
         let mut wallets = Vec::new();
         let mut validators = Vec::new();
@@ -188,10 +188,10 @@ impl Load {
     /// Refreshes the generator's view of the ledger.
     fn refresh_ledger(&mut self) -> Result<(), LoadError> {
         let client = &self.nodes[0];
-        let status: Status = client.get("/v1/status")?;
-        let registration: Registration = client.get("/v1/registration")?;
-        let revisions: Revisions = client.get("/v1/revisions")?;
-        let metagraph: Metagraph = client.get("/v1/metagraph")?;
+        let status = client.status()?;
+        let registration = client.registration()?;
+        let revisions = client.revisions()?;
+        let metagraph = client.metagraph()?;
 
         let row = |hotkey: &str| metagraph.rows.iter().find(|row| row.hotkey == hotkey);
         let members = self.validators.iter().filter_map(|(hotkey, owner)| {
@@ -236,7 +236,7 @@ impl Load {
             self.report.sent(drawn.kind);
             let item = SubmitOp { item: ganglion_types::hex(&drawn.item.to_bytes()) };
             let node = self.choice.index(self.nodes.len()).unwrap_or(0);
-            match self.nodes[node].post::<SubmittedOp>("/v1/ops", &item, None) {
+            match self.nodes[node].post::<SubmittedOp>("/v1/ops", &item) {
                 Ok(submitted) => {
                     self.open.push(PendingOperation { id: submitted.id, kind: drawn.kind })
                 }
@@ -253,7 +253,7 @@ impl Load {
     /// Waits until the current epoch is certified.
     fn next_epoch(&mut self) -> Result<(), LoadError> {
         loop {
-            let status: Status = self.nodes[0].get("/v1/status")?;
+            let status: Status = self.nodes[0].status()?;
             if status.closing > self.generator.ledger.epoch {
                 self.generator.ledger.epoch = status.closing;
                 return Ok(());
@@ -265,9 +265,9 @@ impl Load {
     /// Records the outcomes of decided operations. Undecided operations stay pending.
     fn collect_outcomes(&mut self) -> Result<(), LoadError> {
         for open in std::mem::take(&mut self.open) {
-            let status: OpStatus = self.nodes[0].get(&format!("/v1/ops/{}", open.id))?;
+            let status: OpStatus = self.nodes[0].operation(&open.id, None, None)?;
             match status.outcome {
-                Some(outcome) if status.state == "decided" => {
+                Some(outcome) if status.state == OpState::Decided => {
                     self.report.decided(open.kind, &outcome)
                 }
                 _ => self.open.push(open),
@@ -279,7 +279,7 @@ impl Load {
 
 /// Refreshes a wallet's balance and the range of nonces that it may use in this epoch.
 fn refresh_wallet(client: &Client, wallet: &mut Wallet) -> Result<(), LoadError> {
-    let account = client.get::<Account>(&format!("/v1/accounts/{}", wallet.pair.coldkey()));
+    let account = client.account(wallet.pair.coldkey(), None);
     match account {
         // An account below the minimum holdings cannot send operations, so skip it this epoch.
         Ok(account) if account.total_rao.0 < HOLDINGS_MIN => wallet.nonce_limit = wallet.next,

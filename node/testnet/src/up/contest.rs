@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_api::competition::{Leaderboard, show_percent};
+use ganglion_api::states::EntryStatus;
 use ganglion_api::types::EpochDetail;
 use ganglion_api::{Client, show_progress, show_true_lead};
 use ganglion_base::units;
@@ -36,13 +37,13 @@ fn fetch_boards(api: &str) -> Option<Vec<Board>> {
     let client = Client::new(api).ok()?;
     let tracks = crate::tracks::ask(api)?;
     if tracks.is_empty() {
-        let board = client.get("/v1/competition").ok()?;
+        let board = client.competition(None).ok()?;
         return Some(vec![Board { of: String::new(), is_active: true, board }]);
     }
 
     let boards = tracks.iter().map(|track| {
         let name = &track.rule.name;
-        let board = client.get(&format!("/v1/competition?track={name}")).ok()?;
+        let board = client.competition(Some(name)).ok()?;
         Some(Board { of: format!(" of track {name}"), is_active: track.rule.share_ppm > 0, board })
     });
     boards.collect()
@@ -156,7 +157,8 @@ impl Contest {
             let name = name_of(seen, &leader.hotkey);
             screen.note(&format!("{name} took the lead{of} in epoch {}{by}", leader.since));
         }
-        for lost in board.decided.iter().filter(|submission| submission.status == "lost") {
+        for lost in board.decided.iter().filter(|submission| submission.status == EntryStatus::Lost)
+        {
             if self.printed.insert((lost.hotkey.clone(), lost.decided_at)) {
                 let lead = show_true_lead(lost.scores.as_ref(), lost.lead_ppm, board.margin_ppm);
                 let name = name_of(seen, &lost.hotkey);
@@ -216,7 +218,7 @@ impl Contest {
             let hotkey = &seen.node(name)?.record.hotkey;
             let mut decided = self.boards.iter().flat_map(|own| &own.board.decided);
             let verdict = decided.find(|submission| submission.hotkey == *hotkey);
-            let status = verdict.map_or("undecided", |submission| &submission.status);
+            let status = verdict.map_or("undecided", |submission| submission.status.name());
             let paid = seen.paid(hotkey, u64::MAX);
             if status != expected {
                 let why = verdict.map_or(": its trial needs more --epochs", |_| "");

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use ganglion_api::states::WorkerStatus;
 use ganglion_base::text::counted;
 use ganglion_base::units;
 use ganglion_worker as worker;
@@ -49,7 +50,7 @@ impl WarmUp {
         let before = self.epochs;
         for node in seen.nodes.iter().filter(|node| node.record.from_genesis) {
             let Some(status) = &node.status else { continue };
-            if !node.worker_is("starting") {
+            if !node.worker_is(WorkerStatus::Starting) {
                 self.settled.insert(node.record.name.clone());
             } else if !self.settled.contains(&node.record.name) {
                 self.epochs = self.epochs.max(status.closing);
@@ -245,7 +246,7 @@ mod tests {
         let mut warm_up = WarmUp::default();
         let mut observe = |worker: &str, closing| {
             let status = seen.nodes[1].status.as_mut().unwrap();
-            status.worker = worker.into();
+            status.worker = WorkerStatus::named(worker);
             status.closing = closing;
             warm_up.advance(&seen)
         };

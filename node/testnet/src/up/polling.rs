@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use ganglion_api::states::WorkerStatus;
 use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
@@ -25,8 +26,8 @@ pub(super) struct Polls(BTreeMap<String, (Instant, AbortHandle)>);
 fn is_changing(node: &NodeView, newest: u64) -> bool {
     let held = node.held.last_key_value().map_or(0, |(epoch, _)| *epoch);
     node.status.is_none()
-        || node.worker_is("starting")
-        || node.worker_is("failing")
+        || node.worker_is(WorkerStatus::Starting)
+        || node.worker_is(WorkerStatus::Failing)
         || held < newest
 }
 

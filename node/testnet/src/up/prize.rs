@@ -123,8 +123,7 @@ impl Sponsor {
     async fn call(&self, method: &str, params: Value) -> Result<Value, String> {
         let client = Client::new(&self.rpc).map_err(|error| error.to_string())?;
         let request = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
-        let reply =
-            tokio::task::spawn_blocking(move || client.post::<Value>("/", &request, None)).await;
+        let reply = tokio::task::spawn_blocking(move || client.post::<Value>("/", &request)).await;
         let mut reply =
             reply.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
         reply.get_mut("result").map(Value::take).ok_or_else(|| format!("{method} failed: {reply}"))

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_api::states::WorkerStatus;
 use ganglion_base::units;
 
 use super::contest::{self, Contest};
 use super::external;
 use crate::live::LiveFaults;
 use crate::observe::{Life, NodeView, Observation};
-use crate::screen::Screen;
+use crate::screen::{self, Screen};
 use crate::setup::explorer_url;
-use crate::{problems, screen, table};
+use crate::{problems, table};
 
 /// Prints progress messages, each only once.
 #[derive(Debug, Default)]
@@ -60,7 +61,7 @@ impl ProgressReporter {
                 note_unready(seen, screen);
             }
         }
-        for node in seen.nodes.iter().filter(|node| node.worker_is("failing")) {
+        for node in seen.nodes.iter().filter(|node| node.worker_is(WorkerStatus::Failing)) {
             let name = &node.record.name;
             if self.problems.insert((name.clone(), "failing".into())) {
                 let why = node.obstacle.as_deref().unwrap_or("the worker failed");
@@ -105,7 +106,7 @@ fn note_unready(seen: &Observation, screen: &mut Screen) {
         node.record.from_genesis
             && node.record.has_worker()
             && node.life == Life::Running
-            && !node.worker_is("ready")
+            && !node.worker_is(WorkerStatus::Ready)
     };
     let nodes = seen.nodes.iter().filter(is_unready);
     let names: Vec<&str> = nodes.map(|node| node.record.name.as_str()).collect();

@@ -15,7 +15,7 @@ const OTHER_KEY: &str = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603
 
 fn mine(chain: &Anvil, blocks: u64) {
     let request = json!({"jsonrpc": "2.0", "id": 1, "method": "anvil_mine", "params": [blocks]});
-    ganglion::api::Client::new(&chain.1).unwrap().post_value("/", &request, None).unwrap();
+    ganglion::api::Client::new(&chain.1).unwrap().post::<serde_json::Value>("/", &request).unwrap();
 }
 
 /// Anchors invented cuts of the epochs 1 to 4 from the account [`OTHER`].

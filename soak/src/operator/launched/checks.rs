@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use ganglion::api::rounds::Rounds;
+use ganglion::api::states::EntryStatus;
 use ganglion::api::submissions::SubmissionDetail;
 use ganglion::api::types::{EpochDetail, EpochSummary};
 use serde_json::Value;
@@ -134,7 +135,7 @@ impl Operator {
             let route = format!("/v1/submissions/{}", author.hotkey);
             entries.push(self.get::<SubmissionDetail>(LAUNCHER, &route)?);
         }
-        entries.retain(|entry| entry.status != "lost");
+        entries.retain(|entry| entry.status != EntryStatus::Lost);
         Ok(entries)
     }
 
@@ -158,7 +159,8 @@ impl Operator {
         self.eventually("a miner is not paid", |operator| {
             let mut payees = vec![operator.machines[operator.miner()].hotkey.clone()];
             if operator.shape.is_competition {
-                let leaders = operator.entries()?.into_iter().filter(|it| it.status == "leading");
+                let leaders =
+                    operator.entries()?.into_iter().filter(|it| it.status == EntryStatus::Leading);
                 payees = leaders.map(|entry| entry.hotkey).collect();
                 let tracks = 1 + usize::from(operator.shape.has_tracks);
                 ensure!(

@@ -3,6 +3,7 @@
 use super::*;
 use crate::estimate::entry_estimate;
 use crate::heat::{EntryVerdict, HeatPlace};
+use crate::states::Outlook;
 use crate::submissions::SubmissionDetail;
 
 const THIRD: Uid = Uid::new(3);
@@ -43,7 +44,10 @@ fn the_best_entry_wins_whatever_the_order_and_the_others_learn_why_not() {
     subnet.submit(&[FIRST, SECOND, THIRD]);
     subnet.until_round(FIRST, 2, score);
     let [first, second, third] = [FIRST, SECOND, THIRD].map(|uid| subnet.estimate(uid));
-    assert_eq!([&first, &second, &third].map(|it| &it.outlook), ["outranked", "ahead", "behind"]);
+    assert_eq!(
+        [&first, &second, &third].map(|it| it.outlook.name()),
+        ["outranked", "ahead", "behind"]
+    );
     assert_eq!(first.heat, Some(HeatPlace { place: 2, entries: 3 }));
     assert_says(&first.text, "2nd of 3, round 2");
     assert_says(&first.text, "uid 2 wins");
@@ -100,7 +104,7 @@ fn a_crowd_is_told_who_is_cut_at_the_measured_pace() {
 
     let took = subnet.until_decided(last, &mut score);
     assert!(took.abs_diff(estimate.likely.epochs) <= 4, "{took}: {estimate:?}");
-    assert_eq!(verdict(&subnet, last).reason.as_deref(), Some("cut"));
+    assert_eq!(verdict(&subnet, last).reason, Some(crate::states::ExitCause::Cut));
     assert_says(&verdict(&subnet, last).text, "after 48 rounds: it was 20th of 20");
 }
 

@@ -1,5 +1,6 @@
 //! Feeds the driver's inputs to the monitor that assesses the node's condition.
 
+use ganglion_api::states;
 use ganglion_subnet::close::progress::ClosingProgress;
 use ganglion_subnet::{Channel, Input, Now, Phase};
 use ganglion_types::proto::response::Response;
@@ -49,9 +50,9 @@ impl NodeHost {
         }
         self.next_assessment = now.mono.saturating_add(ASSESS_MS);
         // The participant reports all phases except catching up, so that one is set here.
-        let catching_up = Phase::CatchingUp.name();
+        let catching_up = states::Phase::CatchingUp;
         if progress.catching_up && self.view.read(|view| view.phase != catching_up) {
-            self.metrics.phase(self.view.state().next_epoch(), catching_up);
+            self.metrics.phase(self.view.state().next_epoch(), Phase::CatchingUp);
             self.view
                 .update(|view| (view.phase, view.deadline, view.round) = (catching_up, None, None));
         }

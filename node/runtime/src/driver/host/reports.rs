@@ -32,10 +32,10 @@ impl NodeHost {
             Report::TimedOut(timer) => self.metrics.timed_out(timer),
             Report::Disagreed(by) => self.metrics.disagreed(by),
             Report::Phase { epoch, phase, deadline } => {
-                self.metrics.phase(epoch, phase.name());
+                self.metrics.phase(epoch, phase);
                 let deadline = self.clock.instant(deadline);
                 self.view.update(|view| {
-                    view.phase = phase.name();
+                    view.phase = ganglion_api::states::Phase::named(phase.name());
                     view.deadline = Some(deadline);
                     if phase == Phase::Window {
                         view.round = None;

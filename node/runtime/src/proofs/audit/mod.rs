@@ -5,11 +5,10 @@
 //! store ──bundles──► Replay ──state, result──► stages ──► Dump (file, API) ──compare──► first difference
 //! ```
 
-mod dump;
 mod replay;
 mod report;
 
-pub use dump::{Dump, DumpError, DumpStage};
-pub use dump::{first_difference, missed_root};
+pub use ganglion_api::dump::{Dump, DumpError, DumpStage};
+pub use ganglion_api::dump::{first_difference, missed_root};
 pub use replay::ASK_AN_ARCHIVE;
 pub use replay::{AuditError, Replay, Replayed, Verdict, read_epoch, receipts, verdict};

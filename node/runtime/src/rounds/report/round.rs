@@ -7,6 +7,7 @@ use ganglion_api::rounds::{
     MinerOutcome, MinerReasons, MinerRound, RoundProblem, RoundReport, ScoreReason, ValidatorRound,
     ValidatorScore,
 };
+use ganglion_api::states::NodeRole;
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_subnet::Absence;
 use ganglion_types::{Epoch, Hotkey, Role};
@@ -346,7 +347,7 @@ impl Round {
         });
         RoundReport {
             epoch: self.epoch.get(),
-            role: self.role.map_or("unregistered", Role::name).into(),
+            role: self.role.map_or(NodeRole::Unregistered, NodeRole::from),
             finished: self.finished,
             summary: self.summary(),
             problems: self.problems(),

@@ -13,6 +13,7 @@ mod tests;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 
+use ganglion_api::states::Phase;
 use ganglion_api::{IntendedRole, OwnOutcomes};
 use ganglion_base::lock;
 use ganglion_base::units::now_ms;
@@ -99,8 +100,9 @@ impl View {
 /// has none, because it has only the genesis state.
 #[must_use]
 pub fn own_outcomes(view: &View) -> Option<OwnOutcomes> {
-    let (state, me, phase) = view.read(|now| (Arc::clone(&now.state), now.hotkey, now.phase));
-    if phase == "joining" {
+    let (state, me, phase) =
+        view.read(|now| (Arc::clone(&now.state), now.hotkey, now.phase.clone()));
+    if phase == Phase::Joining {
         return None;
     }
 

@@ -88,7 +88,7 @@ pub(crate) fn run(global: &Global, args: &EarningsArgs) -> Result<(), Failure> {
     };
     let statement = Statement::fetch(&source, args)?;
     if global.json {
-        freshness.print_json(render::json(&statement))?;
+        freshness.print_json(&render::json(&statement))?;
     } else if args.csv {
         freshness.warn();
         output::print(&render::csv(&statement))?;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use ganglion_api::StatementPage;
+use ganglion_api::{StatementPage, StatementQuery};
 use ganglion_chain::prize::Note;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::restart::stored_state;
-use ganglion_runtime::earnings::{Selection, statement};
+use ganglion_runtime::earnings::statement;
 use ganglion_runtime::history::sources::Sources;
 use ganglion_runtime::prizes::Notes;
 use ganglion_storage::files::layout::is_parent_dir;
@@ -46,25 +46,21 @@ impl<'a> Source<'a> {
     ) -> Result<StatementPage, Failure> {
         let from_ms = args.from.0;
         let pool_rao = args.pool.map(Rao::get);
+        let [eras, from_submission] = [args.eras, args.from_submission].map(Some);
+        let query = StatementQuery { from_ms, to_ms, pool_rao, page, eras, from_submission };
         let client = match self {
             Self::Node(client) => client,
             Self::Directory(_, stopped) => {
-                let [eras, from_submission] = [args.eras, args.from_submission].map(Some);
-                let selection = Selection { from_ms, to_ms, pool_rao, page, eras, from_submission };
                 let mut sources = Sources { reader: &stopped.0.reader, fetcher: None };
-                let page = statement(&mut sources, &stopped.1, &selection);
+                let page = statement(&mut sources, &stopped.1, &query);
                 return Ok(page.map_err(ganglion_http::ApiError::from)?);
             }
         };
 
-        let query =
-            [("from_ms", from_ms), ("to_ms", to_ms), ("pool_rao", pool_rao), ("page", page)];
-        let query = query.iter().filter_map(|(name, value)| Some(format!("{name}={}", (*value)?)));
-        let query = query.chain(args.eras.then(|| "eras=true".into()));
-        let query = query.chain(args.from_submission.then(|| "from_submission=true".into()));
-        let path = format!("/v1/earnings?{}", query.collect::<Vec<_>>().join("&"));
-        let page = client.get_value_within(&path, REQUEST_TIMEOUT);
-        page.and_then(|page| client.typed(page)).map_err(|error| statement_error(error, args))
+        client
+            .within(REQUEST_TIMEOUT)
+            .earnings(&query)
+            .map_err(|error| statement_error(error, args))
     }
 
     /// Returns each coldkey's newest note for `chain`, or for any chain.

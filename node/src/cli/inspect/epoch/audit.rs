@@ -8,10 +8,12 @@ use std::time::Duration;
 
 use clap::Args;
 use comfy_table::{Cell, Color};
+use ganglion_api::ApiError;
+use ganglion_api::dump::Dump;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::{files, text};
 use ganglion_consensus::ledger::stages::{Stage, stages};
-use ganglion_runtime::proofs::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
+use ganglion_runtime::proofs::audit::{self, read_epoch, verdict};
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Cut, Epoch, Manifest};
 use serde_json::{Value, json};
@@ -84,24 +86,20 @@ impl StoppedNode {
     }
 }
 
-/// Sends a GET request with a long timeout, because the node may have to re-execute many epochs.
-fn get_with_long_timeout(client: &Client, path: &str) -> Result<Value, Failure> {
-    let missing = "List the epochs with `ganglion epoch list`.";
-    client.get_value_within(path, REQUEST_TIMEOUT).map_err(|error| match error.status() {
+/// Sends a request with a long timeout, because the node may have to re-execute many epochs.
+fn ask<T>(
+    client: &Client,
+    request: impl FnOnce(&Client) -> Result<T, ApiError>,
+) -> Result<T, Failure> {
+    request(&client.within(REQUEST_TIMEOUT)).map_err(|error| match error.status() {
         Some(504) => with_hint(error, 504, TIMEOUT_HINT),
-        Some(410) => with_hint(error, 410, ASK_AN_ARCHIVE),
-        _ => with_hint(error, 404, missing),
+        _ => super::epoch_failure(error),
     })
 }
 
 pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
     let report: ReplayReport = match &args.from.dir {
-        None => {
-            let client = args.from.api.client(global)?;
-            let value =
-                get_with_long_timeout(&client, &format!("/v1/epochs/{}/replay", args.epoch))?;
-            client.typed(value)?
-        }
+        None => ask(&args.from.api.client(global)?, |client| client.replay_epoch(args.epoch))?,
         Some(dir) => {
             let stopped = StoppedNode::open(dir)?;
             let epoch = Epoch::new(args.epoch);
@@ -111,7 +109,7 @@ pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
     };
 
     if global.json {
-        output::print_json(&json!(report))?;
+        output::print_json(&report)?;
     } else {
         output::print(&replay_text(&report))?;
     }
@@ -162,17 +160,14 @@ fn row_text(row: &RowReport, ours: &str, theirs: &str) -> String {
 }
 
 pub(crate) fn export(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
-    let value = match &args.from.dir {
-        None => {
-            let client = args.from.api.client(global)?;
-            get_with_long_timeout(&client, &format!("/v1/epochs/{}/dump", args.epoch))?
-        }
+    let dump = match &args.from.dir {
+        None => ask(&args.from.api.client(global)?, |client| client.dump_epoch(args.epoch))?,
         Some(dir) => {
             let (cut, stages) = StoppedNode::open(dir)?.stages(args.epoch)?;
-            json!(Dump::new(&cut, &stages))
+            Dump::new(&cut, &stages)
         }
     };
-    output::print_json(&value)
+    output::print_json(&dump)
 }
 
 pub(crate) fn diff(global: &Global, args: &DiffArgs) -> Result<(), Failure> {
@@ -229,8 +224,7 @@ fn diff_text(report: &Value, row: Option<RowReport>) -> String {
 }
 
 fn dump_of(client: &Client, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
-    let value = get_with_long_timeout(client, &format!("/v1/epochs/{epoch}/dump"))?;
-    Ok(client.typed::<Dump>(value)?.read()?)
+    Ok(ask(client, |client| client.dump_epoch(epoch))?.read()?)
 }
 
 fn read_dump(path: &Path, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {

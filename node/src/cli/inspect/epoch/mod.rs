@@ -7,14 +7,14 @@ use std::fmt::Write as _;
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
+use ganglion_api::ApiError;
 use ganglion_runtime::proofs::audit::ASK_AN_ARCHIVE;
 
 use super::{marking, payout};
 use crate::api::Explanation;
-use crate::api::about::NodeInfo;
 use crate::api::competition::PayoutOutcome;
 use crate::api::history::EpochCut;
-use crate::api::types::{Amount, EpochDetail, EpochSummary, Status};
+use crate::api::types::{Amount, EpochDetail, EpochSummary};
 use crate::cli::common::api::{
     ApiArgs, Rows, share, short, short_hash, short_units, units, with_hint,
 };
@@ -105,13 +105,12 @@ pub(crate) fn run(global: &Global, command: EpochCommand) -> Result<(), Failure>
 fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
-    let from = args.from.map_or_default(|from| format!("&from={from}"));
-    let value = client.get_value(&format!("/v1/epochs?limit={}{from}", args.limit))?;
+    let epochs = client.epochs(args.from, Some(args.limit))?;
     if global.json {
-        return freshness.print_json(value);
+        return freshness.print_json(&epochs);
     }
 
-    let epochs: Vec<EpochSummary> = client.typed(output::escaped(value))?;
+    let epochs = output::escaped(epochs)?;
     let mut rows = Rows::new(&[
         ">EPOCH",
         "CUT",
@@ -143,7 +142,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
 
     let last = epochs.iter().map(|entry| entry.epoch).max();
     let oldest = args.from.or(last.map(|last| last.saturating_sub(args.limit - 1))).unwrap_or(0);
-    let first_stored = client.get::<NodeInfo>("/v1/node")?.first_epoch;
+    let first_stored = client.node()?.first_epoch;
     let mut text = rows.render();
     if oldest.max(1) < first_stored {
         let _ = writeln!(
@@ -168,30 +167,32 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let freshness = args.epoch.map_or_else(|| Freshness::of(&client), |_| Freshness::default());
     let epoch = match args.epoch {
         Some(epoch) => epoch,
-        None => client.get::<Status>("/v1/status")?.epoch,
+        None => client.status()?.epoch,
     };
     let freshness = freshness.at(epoch);
-    let path = format!("/v1/epochs/{epoch}");
-    let explain = args.explain;
-    let path = if explain { format!("{path}/explain") } else { path };
-    let value = client.get_value(&path);
-    if !global.json && !explain && value.as_ref().is_err_and(|error| error.status() == Some(410)) {
-        let cut = client.get_value(&format!("{path}/cut"))?;
-        return freshness.print(&cut_text(&client.typed(output::escaped(cut))?));
+    if args.explain {
+        let explanation = client.explain_epoch(epoch).map_err(epoch_failure)?;
+        if global.json {
+            return freshness.print_json(&explanation);
+        }
+        return freshness.print(&explanation_text(&output::escaped(explanation)?));
     }
-    let value = value.map_err(|error| match error.status() {
+    match client.epoch(epoch) {
+        Ok(detail) if global.json => freshness.print_json(&detail),
+        Ok(detail) => freshness.print(&detail_text(&output::escaped(detail)?)),
+        Err(error) if !global.json && error.status() == Some(410) => {
+            freshness.print(&cut_text(&output::escaped(client.epoch_cut(epoch)?)?))
+        }
+        Err(error) => Err(epoch_failure(error)),
+    }
+}
+
+/// Adds the hint that fits a failed request about one epoch.
+fn epoch_failure(error: ApiError) -> Failure {
+    match error.status() {
         Some(410) => with_hint(error, 410, ASK_AN_ARCHIVE),
         _ => with_hint(error, 404, "List the epochs with `ganglion epoch list`."),
-    })?;
-    if global.json {
-        return freshness.print_json(value);
     }
-    if explain {
-        let explanation: Explanation = client.typed(output::escaped(value))?;
-        return freshness.print(&explanation_text(&explanation));
-    }
-    let report: EpochDetail = client.typed(output::escaped(value))?;
-    freshness.print(&detail_text(&report))
 }
 
 /// Formats an epoch for which the node has only the cut, not the result.

@@ -6,7 +6,6 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
 use ganglion_chain::Found;
 use ganglion_persist::restart::stored_state;
-use ganglion_runtime::anchors::AnchorStatus;
 use ganglion_runtime::history::sources::Sources;
 use ganglion_runtime::proofs::{
     BackwardError, BuildError, FILE_BYTES_MAX, HeaderProof, Payee, ProofFile, build, forward_remedy,
@@ -15,7 +14,6 @@ use ganglion_types::{Epoch, SubnetId};
 use serde_json::Value;
 
 use super::audit::{REQUEST_TIMEOUT, SourceArgs, StoppedNode, TIMEOUT_HINT};
-use crate::api::types::Status;
 use crate::cli::common::address::{coldkey, hotkey};
 use crate::cli::common::api::with_hint;
 use crate::cli::exit::Failure;
@@ -110,7 +108,7 @@ fn find_anchor(
             node.reader.applied().map_err(BuildError::from)?.unwrap_or(0),
         ),
         None => {
-            let status: Status = args.from.api.client(global)?.get("/v1/status")?;
+            let status = args.from.api.client(global)?.status()?;
             let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
                 Failure::environment(
                     Code::EPOCH_UNREADABLE,
@@ -153,7 +151,7 @@ fn compare(proof: &Value, anchor: &Found) -> Result<String, Failure> {
 
 fn has_witness_log(global: &Global, args: &ProveArgs) -> bool {
     let client = args.from.api.client(global).ok();
-    let status = client.and_then(|client| client.get::<AnchorStatus>("/v1/anchors").ok());
+    let status = client.and_then(|client| client.anchors().ok());
     status.is_some_and(|status| status.chain.starts_with("embedded"))
 }
 
@@ -163,13 +161,16 @@ fn from_node(
     payee: Payee,
     at: Option<ProofCut>,
 ) -> Result<Value, Failure> {
-    let query = match (payee, at) {
-        (Payee::Hotkey(key), None) => format!("{key}?from={}", args.from_checkpoint),
-        (Payee::Hotkey(key), Some(at)) => format!("{key}?at={at}"),
-        (Payee::Coldkey(key), at) => format!("{key}?era=true&at={}", at.unwrap_or_default()),
+    let client = args.from.api.client(global)?.within(REQUEST_TIMEOUT);
+    let proof = match (payee, at) {
+        (Payee::Hotkey(key), None) => {
+            client.proof(args.epoch, key, Some(args.from_checkpoint), None, None)
+        }
+        (Payee::Hotkey(key), at) => client.proof(args.epoch, key, None, at, None),
+        (Payee::Coldkey(key), at) => {
+            client.proof(args.epoch, key, None, Some(at.unwrap_or_default()), Some(true))
+        }
     };
-    let path = format!("/v1/epochs/{}/proof/{query}", args.epoch);
-    let proof = args.from.api.client(global)?.get_value_within(&path, REQUEST_TIMEOUT);
     proof.map_err(|error| with_hint(error, 504, TIMEOUT_HINT))
 }
 

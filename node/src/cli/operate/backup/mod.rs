@@ -7,20 +7,15 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::files::Access;
-use ganglion_base::{files, text};
+use ganglion_base::files::{self, Access};
+use ganglion_base::text;
 use ganglion_runtime::least_history;
 use ganglion_storage::{Expected, held_epochs};
 use serde::Serialize;
-use serde_json::json;
 
-use crate::backup::contents;
-use crate::backup::contents::Group;
-use crate::backup::copy;
-use crate::backup::damage;
+use crate::backup::contents::{self, Group};
 use crate::backup::format::{Header, SCHEMA, Trailer, Writer};
-use crate::backup::io_error;
-use crate::backup::links;
+use crate::backup::{copy, damage, io_error, links};
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
@@ -186,7 +181,7 @@ impl Report {
         }
 
         if global.json {
-            return output::print_json_line(&json!(self));
+            return output::print_json_line(&self);
         }
         let last =
             if self.damage.is_empty() { "The last epoch is" } else { "It was checked up to epoch" };

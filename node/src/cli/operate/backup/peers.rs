@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use ganglion_api::states::NodeRole;
 use ganglion_p2p as p2p;
 use ganglion_storage::Store;
 use ganglion_types::{Body, Canonical as _, Item, PeerRecord, SubnetId, limits};
@@ -40,11 +41,11 @@ pub(crate) fn store(mut store: Store, records: &[String]) -> Result<(), NodeErro
 /// Returns the addresses that `restore` tries: those of a running node's connected peers,
 /// validators first, and then those of the newest stored records.
 pub(super) fn addresses(config: &Config, records: &[Vec<u8>]) -> Vec<String> {
-    let ask = |address| Client::new(&reachable(address).to_string()).ok()?.get("/v1/peers").ok();
+    let ask = |address| Client::new(&reachable(address).to_string()).ok()?.peers().ok();
     let mut peers: Vec<Peer> =
         crate::http::announced(&config.data_dir).and_then(ask).unwrap_or_default();
     peers.retain(|peer| peer.connected);
-    peers.sort_by_key(|peer| (peer.role != "validator", peer.uid.is_none()));
+    peers.sort_by_key(|peer| (peer.role != NodeRole::Validator, peer.uid.is_none()));
     let mut peers: Vec<_> = peers.into_iter().map(|peer| (peer.peer_id, peer.addresses)).collect();
 
     let mut records: Vec<_> = records.iter().filter_map(|record| decode(record)).collect();

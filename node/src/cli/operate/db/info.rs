@@ -86,7 +86,7 @@ pub(crate) fn status(config: &Config) -> Option<Status> {
         0 => http::announced(&config.data_dir),
         _ => Some(config.api),
     };
-    Client::new(&reachable(address?).to_string()).ok()?.get("/v1/status").ok()
+    Client::new(&reachable(address?).to_string()).ok()?.status().ok()
 }
 
 fn query_node(config: &Config) -> TableStatus {

@@ -7,8 +7,6 @@ use std::path::PathBuf;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::own_weights::OwnWeights;
-use serde_json::json;
 
 use self::input::{parse_json, parse_pairs, read};
 use crate::cli::common::api::{ApiArgs, Rows};
@@ -47,11 +45,9 @@ pub(crate) fn run(global: &Global, args: &SetWeightsArgs) -> Result<(), Failure>
         None => parse_pairs(&args.weights)?,
     };
     request.valid_for = args.valid_for.or(request.valid_for);
-    let stored: OwnWeights = args.api.client(global)?.post("/v1/weights", &request, None)?;
+    let stored = args.api.client(global)?.set_weights(&request)?;
     if global.json {
-        let mut value = json!(stored);
-        value["schema"] = "ganglion/set-weights/1".into();
-        return output::print_json(&value);
+        return output::print_json(&output::tagged("ganglion/set-weights/1", stored));
     }
     let total: f64 = stored.entries.iter().map(|entry| f64::from(entry.value)).sum();
     let mut table = Rows::new(&[">UID", "HOTKEY", ">SHARE"]);

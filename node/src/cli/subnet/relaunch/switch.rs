@@ -11,7 +11,6 @@ use ganglion_types::{Manifest, Role};
 use serde_json::json;
 
 use super::report::Report;
-use crate::api::types::Status;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
@@ -223,7 +222,7 @@ impl Moved {
 
 /// Returns whether a node of `subnet` answers in this data directory.
 fn is_serving(dir: &Path, subnet: &str) -> bool {
-    let status = || parent::client(dir).ok()?.get::<Status>("/v1/status").ok();
+    let status = || parent::client(dir).ok()?.status().ok();
     status().is_some_and(|status| status.subnet == subnet)
 }
 
@@ -249,8 +248,7 @@ fn wait_until_running(dir: &Path, subnet: &str) -> Result<(), Failure> {
 fn invitation(dir: &Path) -> Option<String> {
     let began = Instant::now();
     loop {
-        let answer = parent::client(dir).ok()?.get_value("/v1/invitation").ok();
-        let line = answer.and_then(|answer| Some(answer.get("line")?.as_str()?.to_owned()));
+        let line = parent::client(dir).ok()?.invitation().ok().map(|report| report.line);
         if line.is_some() || began.elapsed() > INVITATION_WAIT {
             return line;
         }

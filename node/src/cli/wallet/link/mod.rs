@@ -19,6 +19,7 @@ mod steps;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_api::states::WorkerStatus;
 use ganglion_config::{paths, wallet};
 use ganglion_types::{Hotkey, Role};
 
@@ -26,7 +27,7 @@ use self::report::Report;
 use self::steps::Linker;
 use super::lead_warning::LeadArgs;
 use super::role::{RoleFlag, SeedArgs};
-use super::sending::{SendArgs, Sender, after_success, unless_busy};
+use super::sending::{SendArgs, Sender, after_success};
 use crate::api::Client;
 use crate::api::links::{LinkRow, Links};
 use crate::cli::common::address::local_key;
@@ -148,7 +149,7 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     let validates = registry.is_some()
         && !args.revoke
         && sender.status.hotkey == key.to_string()
-        && sender.status.worker == "none";
+        && sender.status.worker == WorkerStatus::None;
     let role = args.role.map(Role::from).or_else(|| validates.then_some(Role::Validator));
     let before = link_of(&sender.client, &hotkey)?;
     let wanted = (!args.revoke).then(|| key.to_string());
@@ -183,12 +184,12 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     }
     let link = after_success(link_of(&sender.client, &hotkey)).flatten();
     let row = link.as_ref().and_then(|link| link.uid).and_then(|_| sender.member(&key).ok());
-    report.print(global, link.as_ref(), row.as_ref().map(|row| row.role.as_str()))
+    report.print(global, link.as_ref(), row.as_ref().map(|row| row.role.name()))
 }
 
 /// Fetches all links of the node's subnet.
 pub(crate) fn fetch(client: &Client) -> Result<Links, Failure> {
-    Ok(unless_busy(|| client.get("/v1/links"))?)
+    Ok(client.links()?)
 }
 
 fn link_of(client: &Client, hotkey: &Hotkey) -> Result<Option<LinkRow>, Failure> {

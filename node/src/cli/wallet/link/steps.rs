@@ -2,17 +2,18 @@
 
 use std::path::PathBuf;
 
+use ganglion_api::states::OpState;
 use ganglion_config::wallet::Sr25519Key;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp, Role, Signature};
 
-use crate::api::types::{OpCheck, Status};
+use crate::api::types::OpCheck;
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::wallet::hints::refusal;
 use crate::cli::wallet::journal::Journal;
 use crate::cli::wallet::role::{SeedArgs, draft_tail};
-use crate::cli::wallet::sending::{self, Sender, unless_busy};
+use crate::cli::wallet::sending::{self, Sender};
 use crate::cli::wallet::signed::Signed;
 use crate::cli::wallet::tracker::{Resolution, Tracker};
 use crate::keys::{KeyFile, KeyKind, KeyPair};
@@ -56,7 +57,7 @@ impl<'a> Linker<'a> {
 
     /// Returns whether the node's key is known to have a uid with this role.
     pub(super) fn has_role(&self, role: Role) -> bool {
-        self.sender.member(&self.key).is_ok_and(|row| row.role == role.name())
+        self.sender.member(&self.key).is_ok_and(|row| row.role == role.into())
     }
 
     /// Makes or revokes the link.
@@ -113,7 +114,7 @@ impl<'a> Linker<'a> {
     fn resume(&self) -> Result<Option<Sent>, Failure> {
         let closing = self.closing()?;
         let is_pending = |signed: &Signed| {
-            let is_open = |state: &str| matches!(state, "pending" | "absent");
+            let is_open = |state: &OpState| matches!(state, OpState::Pending | OpState::Absent);
             signed.op.valid_until.get() >= closing
                 && signed.status(&self.sender.client).is_ok_and(|op| is_open(&op.state))
         };
@@ -163,7 +164,7 @@ impl<'a> Linker<'a> {
     }
 
     fn closing(&self) -> Result<u64, Failure> {
-        Ok(unless_busy(|| self.sender.client.get::<Status>("/v1/status"))?.closing)
+        Ok(self.sender.client.status()?.closing)
     }
 
     fn operation(&self, link: LinkOp, valid_until: Epoch) -> RegistryOp {

@@ -17,7 +17,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ganglion_api::Client;
-use ganglion_api::types::Status;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::shell_word;
 use ganglion_base::units;
@@ -243,8 +242,7 @@ async fn link(mut command: Command, api: String, limit: Duration) -> Result<u64,
     if !output.status.success() {
         return Err(process::error_text(&output.stderr));
     }
-    let status =
-        tokio::task::spawn_blocking(move || Client::new(&api)?.get::<Status>("/v1/status"));
+    let status = tokio::task::spawn_blocking(move || Client::new(&api)?.status());
     let status = status.await.map_err(|error| error.to_string())?;
     status.map(|status| status.epoch).map_err(|error| error.to_string())
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ganglion_api::types::Status;
+use ganglion_api::Client;
 use ganglion_base::units::now_ms;
 use ganglion_subnet::Schedule;
 
@@ -56,7 +56,7 @@ pub(super) async fn follow(stage: Arc<Stage>) {
         let mut pause = POLL_MS.1;
         if stage.clock().opened.epoch > 0
             && let Ok(name) = stage.best_validator()
-            && let Ok(status) = stage.get::<Status>(&name, "/v1/status").await
+            && let Ok(status) = stage.ask(&name, Client::status).await
         {
             let mut clock = stage.clock();
             clock.open(status.closing, now_ms());

@@ -4,8 +4,8 @@
 use std::process::Stdio;
 
 use futures::future::try_join_all;
-use ganglion_api::TracksReport;
-use ganglion_api::types::{InForce, MetagraphRow, RevisionRow, Revisions};
+use ganglion_api::types::{MetagraphRow, RevisionRow, Revisions};
+use ganglion_api::{Client, TracksReport};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::{intended_track, parameters};
 use ganglion_subnet::Schedule;
@@ -69,7 +69,7 @@ impl Stage {
 
     /// Returns the fewest validators whose votes decide, largest first.
     async fn voters(&self) -> Done<Vec<String>> {
-        let votes: Revisions = self.get(&self.best_node(&SENDERS)?, "/v1/revisions").await?;
+        let votes: Revisions = self.ask(&self.best_node(&SENDERS)?, Client::revisions).await?;
         let seen = self.fleet.seen();
         let mut missing = votes.needed_rao.0;
         let mut names = Vec::new();
@@ -176,13 +176,13 @@ impl Stage {
     /// Waits for the first epoch of an approved revision, and checks that its values apply.
     async fn in_force(&self, revision: &RevisionRow) -> Done<Moment> {
         let epoch = revision.effective;
-        let pending: Revisions = self.get(&self.best_node(&SENDERS)?, "/v1/revisions").await?;
+        let pending: Revisions = self.ask(&self.best_node(&SENDERS)?, Client::revisions).await?;
         let tracks = pending.proposed_tracks.into_iter().find(|own| own.id == revision.id);
 
         let (node, now) = loop {
             if self.clock().opened.epoch >= epoch
                 && let Ok(name) = self.best_node(&SENDERS)
-                && let Ok(now) = self.get::<InForce>(&name, "/v1/parameters").await
+                && let Ok(now) = self.ask(&name, Client::parameters).await
                 && now.epoch >= epoch
             {
                 break (name, now);
@@ -196,7 +196,7 @@ impl Stage {
         let has_params = revision.task_params.is_none() || revision.task_params == now.task_params;
         let has_tracks = match tracks {
             Some(proposed) => {
-                let now: TracksReport = self.get(&node, "/v1/tracks").await?;
+                let now: TracksReport = self.ask(&node, Client::tracks).await?;
                 now.tracks.into_iter().map(|row| row.rule).eq(proposed.tracks)
             }
             None => revision.task_params.is_some() || !revision.changes.is_empty(),

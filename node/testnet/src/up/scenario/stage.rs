@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures::future::{join_all, try_join_all};
-use ganglion_api::Client;
-use serde::de::DeserializeOwned;
+use ganglion_api::states::WorkerStatus;
+use ganglion_api::{ApiError, Client};
 use tokio::time::{Instant, sleep};
 
 use super::clock::Clock;
@@ -118,11 +118,11 @@ impl Stage {
         let seen = self.fleet.seen();
         let node = seen.node(name).filter(|node| node.life == Life::Running);
         let node = node.ok_or_else(|| fail(format!("{name} is not running any more")))?;
-        if node.worker_is("failing") {
+        if node.worker_is(WorkerStatus::Failing) {
             let why = node.obstacle.as_deref().unwrap_or("its worker failed");
             return Err(fail(format!("{name}: {why}")));
         }
-        Ok(node.status.is_some() && !node.worker_is("starting"))
+        Ok(node.status.is_some() && !node.worker_is(WorkerStatus::Starting))
     }
 
     /// Before the nodes start, gives them what the events will need.
@@ -226,17 +226,15 @@ impl Stage {
         ranked.max().map(|(.., name)| name.clone()).ok_or_else(|| fail("no node responds"))
     }
 
-    pub(super) async fn get<T: DeserializeOwned + Send + 'static>(
+    pub(super) async fn ask<T: Send + 'static>(
         &self,
         name: &str,
-        path: &'static str,
+        request: fn(&Client) -> Result<T, ApiError>,
     ) -> Done<T> {
         let api = self.fleet.seen().node(name).map_or_default(|node| node.record.api());
         let request = tokio::task::spawn_blocking(move || {
             let client = Client::new(&api).map_err(fail)?;
-            client
-                .typed(client.get_value_within(path, REQUEST_TIMEOUT).map_err(fail)?)
-                .map_err(fail)
+            request(&client.within(REQUEST_TIMEOUT)).map_err(fail)
         });
         request.await.map_err(fail)?
     }

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
 use futures::future::try_join_all;
-use ganglion_api::package::{PackageState, SubnetPackages};
+use ganglion_api::Client;
+use ganglion_api::package::PackageState;
 use ganglion_base::files::{self, Access};
 use ganglion_config::package::{Consent, allow};
 use ganglion_config::settings;
@@ -187,7 +188,7 @@ impl Stage {
 
     async fn has_installed(&self, name: &str, upgrade: &Upgrade<'_>) -> Done<bool> {
         let digest = upgrade.packed.id().digest.to_hex();
-        let packages = self.get::<SubnetPackages>(name, "/v1/package").await.unwrap_or_default();
+        let packages = self.ask(name, Client::package).await.unwrap_or_default();
         let Some(package) = packages.current.filter(|package| package.digest == digest) else {
             return Ok(false);
         };

@@ -2,6 +2,7 @@
 
 use ganglion_api::Privacy;
 use ganglion_api::estimate::entry_estimate;
+use ganglion_api::states::Outlook;
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::{Excuse, Incident, RoundEnd, Scheduler};
@@ -167,7 +168,7 @@ fn each_track_has_its_own_estimates() {
     subnet.enter([4, 6]);
     subnet.play(score);
     let outlook = |miner| entry_estimate(&subnet.state, uid(miner)).map(|it| it.outlook);
-    assert_eq!([3, 4, 6].map(outlook), [None, Some("behind".into()), Some("ahead".into())]);
+    assert_eq!([3, 4, 6].map(outlook), [None, Some(Outlook::Behind), Some(Outlook::Ahead)]);
 }
 
 #[tokio::test]

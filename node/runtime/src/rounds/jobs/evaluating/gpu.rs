@@ -7,6 +7,7 @@
 
 use std::time::Duration;
 
+use ganglion_api::states::NodeRole;
 use ganglion_sandbox::{GpuLease, MachineFault};
 use ganglion_subnet::Incident;
 use ganglion_types::{Competition, Role};
@@ -111,7 +112,7 @@ impl JobContext {
         loop {
             sleep(LOOK_EVERY).await;
             let state = self.view.state();
-            let is_validator = self.view.read(|now| now.role()) == Role::Validator.name();
+            let is_validator = self.view.read(|now| now.role()) == NodeRole::Validator;
             let needed = is_validator.then(|| conditions(&state, state.tracks().default_id()));
             let Some((limits, subnet)) = needed.flatten().filter(|(it, _)| it.has_gpu()) else {
                 if tested.take().is_some() {
