@@ -24,6 +24,7 @@ mod propose;
 mod review;
 mod service;
 mod signals;
+pub(crate) mod steps;
 mod submission;
 mod submit;
 pub(crate) mod subnet;
@@ -41,6 +42,7 @@ use exit::{Exit, Failure};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::hint_for_exhaustion;
 
+use self::steps::signing::staking;
 use crate::home::Home;
 
 /// A node for decentralized AI subnets: no coordinator, certified rewards.
@@ -110,7 +112,7 @@ enum Command {
     #[command(subcommand)]
     Subnet(subnet::SubnetCommand),
     /// Join a subnet by its invitation, and mine, validate or observe
-    Join(Box<join::JoinArgs>),
+    Join(Box<join::JoinCommand>),
     /// Read the subnet's code, and allow a node to run it
     #[command(subcommand)]
     Package(package::PackageCommand),
@@ -120,7 +122,7 @@ enum Command {
     /// Create a node's data directory
     Init(operate::init::InitArgs),
     /// Run a node
-    Run(Box<operate::run::RunArgs>),
+    Run(Box<operate::run::RunCommand>),
     /// Run a node as a systemd service
     #[command(subcommand)]
     Service(service::ServiceCommand),
@@ -128,9 +130,9 @@ enum Command {
     #[command(subcommand)]
     Testnet(testnet::TestnetCommand),
     /// Register a hotkey, paying with proof of work or from a balance
-    Register(Box<wallet::register::RegisterArgs>),
+    Register(Box<wallet::register::RegisterCommand>),
     /// Enter a model or a program into a competition
-    Submit(Box<submit::SubmitArgs>),
+    Submit(Box<submit::SubmitCommand>),
     /// Show a submission's status, or download it
     #[command(subcommand)]
     Submission(submission::SubmissionCommand),
@@ -158,7 +160,7 @@ enum Command {
     /// Show a coldkey's balance, stake and pending amounts
     Wallet(wallet::show::WalletArgs),
     /// Stake a coldkey's balance on one of its validators
-    Stake(wallet::funds::StakeArgs),
+    Stake(staking::StakeArgs),
     /// Return stake to its coldkey's balance
     Unstake(wallet::funds::UnstakeArgs),
     /// Transfer balance to another coldkey
@@ -410,7 +412,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Rotate(args) => wallet::rotate::run(&cli.global, &args),
         Command::Link(args) => wallet::link::run(&cli.global, &args),
         Command::Wallet(args) => wallet::show::run(&cli.global, &args),
-        Command::Stake(args) => wallet::funds::stake(&cli.global, &args),
+        Command::Stake(args) => staking::stake(&cli.global, &args),
         Command::Unstake(args) => wallet::funds::unstake(&cli.global, &args),
         Command::Transfer(args) => wallet::funds::transfer(&cli.global, &args),
         Command::Delegate(args) => wallet::delegation::delegate(&cli.global, &args),

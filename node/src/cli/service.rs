@@ -9,15 +9,16 @@ use ganglion_base::pause;
 use ganglion_storage::{DirectoryLock, Holder};
 use serde_json::json;
 
+use super::common::settings;
 use crate::api::types::Status;
 use crate::api::{Client, reachable};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
-use crate::cli::{Global, operate, output};
+use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME};
 use crate::keys::{KeyFile, Password};
-use crate::service::unit::{self, Unit};
+use crate::service::unit::Unit;
 use crate::service::{Service, account, checked_name, default_name, of_node, systemd};
 
 /// How long the command watches a service that is starting.
@@ -77,7 +78,7 @@ pub(crate) fn run(global: &Global, command: &ServiceCommand) -> Result<(), Failu
 
 fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     let settings = ConfigArgs { password_file: args.password_file.clone(), ..args.node.settings() };
-    let config = operate::config::resolve(global, &settings)?;
+    let config = settings::resolve(global, &settings)?;
     if !config.data_dir.join(FILE_NAME).exists() {
         let message = format!("there is no {FILE_NAME} in {}", config.data_dir.display());
         return Err(Failure::input(Code::NOT_INITIALISED, message).with_hint(
@@ -138,32 +139,6 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
          status  ganglion status{}\n  log     sudo journalctl -fu {service}\n  stop    sudo systemctl stop {service}\n",
         config.node_flag()
     ))
-}
-
-/// Gives the node's service, if it has one, the password of the hotkey in `config`.
-pub(crate) fn follow_key(config: &Config) -> Result<Option<Service>, Failure> {
-    let Some(service) = of_node(&config.data_dir) else { return Ok(None) };
-    let key = KeyFile::read(&config.hotkey)?;
-    let mut password = Password::none();
-    if key.is_encrypted() {
-        password = config.password.existing(&config.hotkey)?;
-        key.open(&config.hotkey, &password)?;
-    }
-    let old = ganglion_base::files::read_system(service.unit_file()).unwrap_or_default();
-    let new = unit::with_key(&old, &service, config, key.is_encrypted())?;
-    if key.is_encrypted() || new != old {
-        service.write(&new, None, password.bytes())?;
-    }
-    Ok(Some(service))
-}
-
-/// Calls [`follow_key`] if `flags` name a key. A failure is only a warning.
-pub(crate) fn offer_key(flags: &ConfigArgs, config: &Config) {
-    if flags.hotkey.is_some() && follow_key(config).is_err() {
-        output::note(
-            "Warning: the node's service may lack this key's password. Run `ganglion keys use`.",
-        );
-    }
 }
 
 fn report(service: &Service, installed: bool) -> serde_json::Value {

@@ -12,7 +12,7 @@ use ganglion_types::{Competition, Manifest, Role};
 
 use super::{Report, Target, worker};
 use crate::api::{Client, reachable};
-use crate::cli::subnet::current::Current;
+use crate::cli::steps::subnet::current::Current;
 use crate::config::Config;
 
 /// What a validator of a competition with a GPU is told before it has any stake.

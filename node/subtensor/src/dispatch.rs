@@ -5,11 +5,12 @@ use std::time::Instant;
 
 use ganglion_api::ApiError;
 use ganglion_types::extensions::RECORD_VALUE_BYTES;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::chain::Chain;
 use crate::endpoint::Endpoint;
 use crate::error::{RpcError, with_hint};
+use crate::lock;
 use crate::records::{self, SentRecord};
 use crate::state::{Neuron, State};
 use crate::submit::RETRY_DELAY;
@@ -18,7 +19,6 @@ use crate::wire::events::{
     CommitmentsError, CommitmentsEvent, ModuleError, RuntimeEvent, SubtensorError, SubtensorEvent,
 };
 use crate::wire::primitives::{AccountId32, AxonInfo};
-use crate::{lock, node};
 
 /// The longest epoch for which an extrinsic waits for its record's certificate. That takes one
 /// epoch, so a longer wait would stall a neuron's startup.

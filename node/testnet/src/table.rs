@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_api::OutcomeKind;
-use ganglion_api::states::{MarkingState, Phase, WorkerStatus};
+use ganglion_api::states::{Phase, WorkerStatus};
 use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 use ganglion_base::text::counted;
 
@@ -387,6 +387,7 @@ pub(super) mod tests {
     use super::*;
     use crate::setup::NodeRecord;
     use crate::spec::Model;
+    use ganglion_api::states::MarkingState;
 
     pub(crate) fn summary(epoch: u64) -> EpochSummary {
         EpochSummary {

@@ -15,7 +15,7 @@ use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_sandbox::{Instance, Limits, Sandbox};
 use ganglion_subnet::TrackTask;
 use ganglion_types::task::request_digest;
-use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, Role, TrackId, Uid, hex, sign};
+use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, TrackId, Uid, hex, sign};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 

@@ -10,7 +10,7 @@ use ganglion_base::text;
 use ganglion_consensus::ledger::State;
 use ganglion_package::Installed;
 use ganglion_play::Fingerprint;
-use ganglion_types::{Manifest, Role};
+use ganglion_types::Manifest;
 use ganglion_worker::WorkerState;
 use tokio::time::sleep;
 

@@ -8,7 +8,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_gateway::keys::{self, ApiKey};
 use serde_json::json;
 
-use crate::cli::common::api::Rows;
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units;

@@ -9,11 +9,12 @@ use ganglion_types::Operation;
 use serde_json::json;
 
 use crate::cli::common::address;
-use crate::cli::common::api::{ApiArgs, Rows, short, short_units};
+use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, short_units};
 use crate::cli::exit::Failure;
-use crate::cli::wallet::balances;
-use crate::cli::wallet::sending::{SendArgs, Sender};
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::{Global, output};
 use crate::units::show_millionths;
 

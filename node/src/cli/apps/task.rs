@@ -15,9 +15,10 @@ use serde_json::{Map, Value};
 use super::task_input;
 use crate::api::Client;
 use crate::api::types::TaskFailure;
-use crate::cli::common::api::{ApiArgs, Rows, short, with_hint};
+use crate::cli::common::api::{ApiArgs, short, with_hint};
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::{Failure, no_randomness};
-use crate::cli::subnet::tracks;
+use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::models::{self, Pack, Sample};
 use crate::units::{parse_ms, show_bytes};
@@ -48,7 +49,7 @@ Examples:
 #[derive(Debug, Args)]
 pub(crate) struct SubmitArgs {
     #[command(flatten)]
-    api: ApiArgs,
+    pub(crate) api: ApiArgs,
     /// The task as JSON
     #[arg(long, value_name = "JSON", conflicts_with_all = ["file", "sample"])]
     input: Option<String>,
@@ -67,7 +68,7 @@ pub(crate) struct SubmitArgs {
     save: Option<PathBuf>,
     /// The track whose miners are asked [default: the subnet's first]
     #[arg(long, value_name = "NAME")]
-    track: Option<String>,
+    pub(crate) track: Option<String>,
     /// Number of top-ranked miners to ask, 1 to 16
     #[arg(long, value_name = "COUNT", default_value_t = 1,
         value_parser = clap::value_parser!(u16).range(1..=16))]

@@ -8,7 +8,6 @@ use ganglion_types::{Coldkey, Hotkey};
 
 use crate::cli::Global;
 use crate::cli::exit::Failure;
-use crate::cli::keys::find;
 use crate::keys::{KeyError, KeyFile, KeyKind};
 
 /// Resolves an address, a key name or a key file's path to a hotkey.
@@ -180,6 +179,20 @@ fn resembles_address(text: &str) -> bool {
     let has_address_prefix =
         matches!(text.as_bytes(), [b'5', b'C'..=b'H', ..] | [b'0', b'x' | b'X', ..]);
     (has_address_prefix && alphanumeric >= 8) || (alphanumeric >= 30 && separators <= 1)
+}
+
+/// Returns the path and public key of a local key.
+pub(crate) fn find(
+    global: &Global,
+    kind: KeyKind,
+    name: &str,
+) -> Result<(PathBuf, [u8; 32]), Failure> {
+    let (path, file) = global.home().read_key(kind, name)?;
+    let public = file.public().ok_or_else(|| {
+        let message = format!("{} has no public key", path.display());
+        Failure::input(Code::KEY_WITHOUT_ADDRESS, message)
+    })?;
+    Ok((path, public))
 }
 
 #[cfg(test)]

@@ -7,7 +7,7 @@ use crate::cli::output;
 use crate::progress::Progress;
 
 /// A progress line with the rate and the remaining time.
-pub(in crate::cli) struct Meter {
+pub(crate) struct Meter {
     line: ProgressLine,
     began: Instant,
 }

@@ -5,14 +5,14 @@ use std::net::SocketAddr;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_storage::{DirectoryLock, Holder};
+use ganglion_types::SubnetId;
 
 use super::api::ApiArgs;
 use super::local_nodes::{self, LocalNode};
+use super::terminal;
 use crate::api::Client;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
-use crate::cli::join::nodes::{DEFAULT_NAME, fallback_name};
-use crate::cli::join::terminal;
 use crate::config::Config;
 use crate::{http, manifest};
 
@@ -109,3 +109,12 @@ pub(super) fn require_own_answer(config: &Config, address: SocketAddr) -> Result
     Err(Failure::environment(Code::API_UNREACHABLE, message)
         .with_hint("Start this node, or select the other one with --node or --api."))
 }
+
+pub(crate) const DEFAULT_NAME: &str = "default";
+
+/// Derives a node name from the subnet id, for when `default` belongs to another subnet.
+pub(crate) fn fallback_name(subnet: SubnetId) -> String {
+    format!("{FALLBACK_PREFIX}{}", &subnet.to_hex()[..8])
+}
+
+pub(crate) const FALLBACK_PREFIX: &str = "subnet-";

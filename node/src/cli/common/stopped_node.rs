@@ -8,10 +8,13 @@ use ganglion_storage::{OpenError, Recovered, Store};
 use ganglion_types::Manifest;
 
 use super::meter::Meter;
+use super::settings;
+use crate::api::types::Status;
+use crate::api::{Client, reachable};
 use crate::cli::Global;
 use crate::cli::exit::Failure;
-use crate::cli::operate::config;
 use crate::config::{Config, ConfigArgs};
+use crate::http;
 
 /// Flags that select a node's data directory.
 #[derive(Clone, Debug, Args)]
@@ -27,8 +30,8 @@ pub(crate) struct NodeArgs {
 impl NodeArgs {
     /// Loads the node's settings and manifest.
     pub(crate) fn resolve(&self, global: &Global) -> Result<(Config, Arc<Manifest>), Failure> {
-        let config = config::resolve(global, &self.settings())?;
-        let manifest = config::load_manifest(&config)?;
+        let config = settings::resolve(global, &self.settings())?;
+        let manifest = settings::load_manifest(&config)?;
         Ok((config, Arc::new(manifest)))
     }
 
@@ -57,4 +60,13 @@ impl NodeArgs {
 /// Opens the store of a stopped node, and shows the progress of a migration.
 pub(crate) fn open_store(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
     crate::stopped::open_store(dir, subnet, &mut Meter::new())
+}
+
+/// The status of the node with these settings, if it is running and responds.
+pub(crate) fn status(config: &Config) -> Option<Status> {
+    let address = match config.api.port() {
+        0 => http::announced(&config.data_dir),
+        _ => Some(config.api),
+    };
+    Client::new(&reachable(address?).to_string()).ok()?.status().ok()
 }

@@ -8,7 +8,7 @@ use ganglion_base::pause;
 use super::progress::ProgressLine;
 use crate::api::Client;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::tracker::PAUSE;
+use crate::cli::steps::signing::tracker::PAUSE;
 use crate::units::show_bytes;
 
 /// How long a command waits for a node that makes no progress.

@@ -1,12 +1,5 @@
 //! `ganglion dev`: runs a project's rounds without a network, and again after each edit.
 
-pub(crate) mod fork_trial;
-pub(crate) mod joined;
-pub(crate) mod lineup;
-pub(crate) mod own_subnet;
-pub(crate) mod rival;
-pub(crate) mod stderr;
-
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -21,16 +14,16 @@ use ganglion_types::Manifest;
 use ganglion_worker::{Enforcement, Program, Role};
 use serde_json::{Value, json};
 
-use self::joined::Joined;
-use self::lineup::Project;
-use self::rival::{Leaders, RivalArgs};
+use super::steps::project::joined::Joined;
+use super::steps::project::lineup::{self, Project};
+use super::steps::project::rival::{Leaders, RivalArgs};
+use super::steps::project::stopping::until_stopped;
+use super::steps::project::tested::{self, Tested};
+use super::steps::project::{own_subnet, public};
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::launch::public;
-use crate::cli::subnet::tested::{self, Tested};
-use crate::cli::worker::until_stopped;
 use crate::cli::{Global, output};
 
 /// After an edit, no further round begins once the local run has taken this long.

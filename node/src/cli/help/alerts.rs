@@ -2,7 +2,7 @@
 
 use ganglion_base::most_similar;
 
-use crate::cli::inspect::epoch::wrapped;
+use crate::cli::common::tables::wrapped;
 
 /// The manual's page, which `scripts/deploy/alert_rules.py` generates along with the rules.
 const PAGE: &str = include_str!("../../../../docs/ALERTS.md");

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use clap::Command;
 
-use crate::cli::inspect::epoch::wrapped;
+use crate::cli::common::tables::wrapped;
 
 /// An option is shared if this many commands describe it in the same words.
 const SHARED_MIN: usize = 3;

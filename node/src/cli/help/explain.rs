@@ -14,8 +14,8 @@ use serde_json::{Value, json};
 use super::alerts::{self, Alert};
 use super::entries::{self, Condition, Term};
 use super::manual::Page;
+use crate::cli::common::tables::wrapped;
 use crate::cli::exit::Failure;
-use crate::cli::inspect::epoch::wrapped;
 use crate::cli::{Global, output};
 
 /// Explain an error, an alert or a term, or print a page of the manual.

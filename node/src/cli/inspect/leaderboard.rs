@@ -11,17 +11,18 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_millionths;
 use ganglion_types::extensions::Rules;
 
-use super::epoch::wrapped;
 use super::payout::NOT_COUNTED;
 use super::scoreboard;
 use crate::api::competition::{
     ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_percent,
 };
-use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, short_units, units};
+use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, short_hash, short_units, units, wrapped};
 use crate::cli::exit::Failure;
-use crate::cli::{Global, output, prize};
+use crate::cli::steps::prizes;
+use crate::cli::{Global, output};
 use crate::units::show_bytes;
 
 /// Maximum rows per table without `--long`.
@@ -76,7 +77,7 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
 
     let clock = EpochClock::now(&client).ok();
     let page = Page { board: &board, description, clock, long: args.long };
-    let mut text = prize::pay::headline(&client) + &page.rules(&tracks) + &page.standings();
+    let mut text = prizes::pay::headline(&client) + &page.rules(&tracks) + &page.standings();
     if args.track.is_none() {
         for name in board.tracks.iter().skip(1) {
             let board = output::escaped(client.competition(Some(name))?)?;

@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use comfy_table::{Cell, Color};
 use ganglion_api::states::MarkingState;
 
-use super::epoch::wrapped;
 use crate::api::show_fraction;
 use crate::api::types::{MarkingMeasure, MarkingReport};
-use crate::cli::common::api::Rows;
+use crate::cli::common::tables::{Rows, wrapped};
 
 /// Validators with their uids.
 type Validators<'a> = [(u16, &'a MarkingReport)];

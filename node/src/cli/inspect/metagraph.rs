@@ -4,12 +4,14 @@ use clap::Args;
 use comfy_table::{Cell, Color};
 use ganglion_api::states::NodeRole;
 
-use super::{marking, payout, registry};
+use super::{marking, payout};
 use crate::api::types::{Metagraph, MetagraphRow};
-use crate::cli::common::api::{ApiArgs, Rows, share, short, short_hash, short_units};
+use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, share, short_hash, short_units};
 use crate::cli::exit::Failure;
-use crate::cli::wallet::describe::percent;
+use crate::cli::steps::signing::describe::percent;
+use crate::cli::steps::subnet::external;
 use crate::cli::{Global, output};
 
 /// Index of the optional name column, which follows the hotkey.
@@ -46,7 +48,7 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
         return freshness.print_json(&graph);
     }
     let graph = output::escaped(graph)?;
-    freshness.at(graph.epoch).print(&(text(&graph, args.long) + registry::units_note(&client)))
+    freshness.at(graph.epoch).print(&(text(&graph, args.long) + external::units_note(&client)))
 }
 
 fn text(report: &Metagraph, long: bool) -> String {

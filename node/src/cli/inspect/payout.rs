@@ -4,7 +4,7 @@ use comfy_table::{Cell, Color};
 use ganglion_api::{TrackOutcome, describe_challenger};
 
 use crate::api::competition::{PayoutOutcome, Standings};
-use crate::cli::common::api::units;
+use crate::cli::common::tables::units;
 
 /// Returns labelled lines for burned pay, and for each track with its leader and challenger.
 pub(super) fn lines(

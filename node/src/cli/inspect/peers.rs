@@ -4,7 +4,8 @@ use clap::Args;
 use comfy_table::{Cell, Color};
 
 use crate::api::types::Peer;
-use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::api::{ApiArgs, short};
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 

@@ -12,12 +12,12 @@ use ganglion_config::address::can_sign;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde_json::{Value, json};
 
-use crate::api::Client;
 use crate::api::types::{RegistryPoint, RegistryView};
-use crate::cli::common::api::{ApiArgs, Rows, hotkey, short};
+use crate::cli::common::api::{ApiArgs, hotkey, short};
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::link;
+use crate::cli::steps::subnet::external;
 use crate::cli::{Global, output};
 use crate::config;
 
@@ -85,31 +85,11 @@ fn status(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
         return freshness.print_json(&registry);
     }
     let mut text = status_text(&output::escaped(registry)?);
-    let links = link::fetch(&client)?.links;
+    let links = external::fetch(&client)?.links;
     if !links.is_empty() {
-        text.push_str(&format!("\nLinked hotkeys\n{}", link::table(&links)));
+        text.push_str(&format!("\nLinked hotkeys\n{}", external::table(&links)));
     }
     freshness.print(&text)
-}
-
-/// Returns the external registry that the subnet follows, or `None` if it has none.
-pub(crate) fn followed(client: &Client) -> Result<Option<RegistryView>, Failure> {
-    match client.registry() {
-        Err(error) if error.status() == Some(404) => Ok(None),
-        view => Ok(Some(view?)),
-    }
-}
-
-/// Returns a note that units are only a record if the subnet follows an external registry, and
-/// otherwise an empty string.
-pub(crate) fn units_note(client: &Client) -> &'static str {
-    match followed(client) {
-        Ok(Some(_)) => {
-            "\nThis subnet follows another chain, which holds the stake and pays the rewards. Units credited\n\
-             here are only a record: an sr25519 coldkey, the default in Bittensor, cannot spend them.\n"
-        }
-        _ => "",
-    }
 }
 
 fn status_text(view: &RegistryView) -> String {

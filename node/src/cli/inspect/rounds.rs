@@ -11,10 +11,11 @@ use crate::api::rounds::{
     LatestScores, MinerReasons, RoundReport, RoundScore, Rounds, ScoreReason, ValidatorRound,
     ValidatorScore,
 };
-use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
-use crate::cli::submission::status;
+use crate::cli::steps::entering::status::render;
 use crate::cli::{Global, output};
 
 /// Show this node's recent task rounds.
@@ -58,7 +59,7 @@ pub(crate) fn run(global: &Global, args: &RoundsArgs) -> Result<(), Failure> {
     let rounds = output::escaped(rounds)?;
     let Some((reports, clock)) = submission else { return output::print(&text(&rounds)) };
     let now = rounds.problem.map_or_default(|problem| format!("Now: {}.\n\n", problem.message));
-    let reports = status::render(&reports, clock);
+    let reports = render(&reports, clock);
     output::print(&format!("{now}Validators run this miner's submission themselves.\n\n{reports}"))
 }
 

@@ -5,17 +5,18 @@ use std::fmt::Write as _;
 use comfy_table::Cell;
 use ganglion_api::competition::{Leaderboard, show_percent};
 use ganglion_api::ranking::{ProgressPoint, Ranking};
-use ganglion_api::scoreboard::{EntryScores, MetricValue};
+use ganglion_api::scoreboard::EntryScores;
 use ganglion_api::states::EntryStatus;
 use ganglion_api::{
-    METRICS_WITHHELD, MetricColumns, RankingTable, show_marked_score, show_metric, show_score,
-    show_true_lead, source_of_figures,
+    METRICS_WITHHELD, MetricColumns, RankingTable, show_marked_score, show_score, show_true_lead,
+    source_of_figures,
 };
 use ganglion_base::text::line;
 use ganglion_types::extensions::MILLION;
 
-use super::epoch::wrapped;
-use crate::cli::common::api::{Rows, short};
+use crate::cli::common::api::short;
+use crate::cli::common::tables::{Rows, wrapped};
+use crate::cli::steps::entering::figures::{metrics_text, target_note};
 
 /// Width of the chart's longest bar, in characters.
 const BAR_COLUMNS: u64 = 40;
@@ -27,18 +28,6 @@ const LEADING: &str = "leading";
 /// Returns `*` for a figure that validators reported but did not certify.
 const fn mark(is_certified: bool) -> &'static str {
     if is_certified { "" } else { "*" }
-}
-
-fn value(metric: &MetricValue) -> String {
-    show_metric(metric.value.as_f64().unwrap_or_default(), &metric.unit)
-}
-
-/// Formats metrics as a list of entries such as `loss 2.310 nats (lower is better)`.
-pub(crate) fn metrics_text(metrics: &[MetricValue]) -> String {
-    let text = |metric: &MetricValue| {
-        format!("{} {} ({} is better)", metric.name, value(metric), metric.better)
-    };
-    line(&metrics.iter().map(text).collect::<Vec<_>>().join(", ")).into()
 }
 
 /// Formats a submission's lead in score if known, and otherwise its lead in weight from the ledger.
@@ -60,16 +49,6 @@ pub(super) fn margin(board: &Leaderboard) -> String {
     }
     let factor = (1.0 + f64::from(board.margin_ppm) / 1e6).powf(1.0 / f64::from(power));
     format!("{:.2} % in score, which is {margin} in weight", (factor - 1.0) * 100.0)
-}
-
-/// Explains a score to beat that is shown as 1, because the margin has lifted it that far.
-fn target_note(board: &Leaderboard, score_ppm: u32) -> &'static str {
-    let has_room = board.score_to_beat.is_some_and(|target| target.leader_score_ppm < MILLION);
-    match score_ppm {
-        ..MILLION => "",
-        _ if board.rules >= 4 && has_room => "; this near 1, less is enough",
-        _ => "; it cannot be beaten",
-    }
 }
 
 /// Formats the task and the score to beat. Returns an empty string outside a competition.
@@ -265,21 +244,10 @@ fn history(ranking: &Ranking, limit: usize) -> String {
     chart + &wrapped(&record)
 }
 
-/// Formats the score that a new miner needs, with the best miner's metrics.
-pub(crate) fn target_text(board: &Leaderboard) -> Option<String> {
-    let ranking = board.ranking.as_ref()?;
-    let score = ranking.score_to_beat_ppm?;
-    let note = target_note(board, score);
-    let mut text = format!("a score of {}{note}", show_score(score.min(MILLION)));
-    if let Some(first) = ranking.miners.first().filter(|miner| !miner.metrics.is_empty()) {
-        let _ = write!(text, "; the best model has {}", metrics_text(&first.metrics));
-    }
-    Some(text)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::steps::entering::figures::target_text;
 
     #[test]
     fn a_newcomer_is_told_if_the_score_to_beat_is_out_of_reach() {

@@ -3,11 +3,12 @@
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::seats::{SeatRow, Seats};
-use serde_json::json;
 
-use crate::cli::common::api::{ApiArgs, Rows, short, short_units};
+use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, short_units};
 use crate::cli::exit::Failure;
+use crate::cli::steps::voting::admission::approved;
 use crate::cli::{Global, output};
 
 /// Show the seats in the validator set, with heartbeats and admission.
@@ -68,10 +69,4 @@ fn state(seats: &Seats, row: &SeatRow) -> String {
         }
         None => "no permit".into(),
     }
-}
-
-/// Returns the share of the committee's stake that approves a validator's admission, as `50 %`.
-pub(crate) fn approved(seats: &Seats, row: &SeatRow) -> String {
-    let total = u128::from(seats.committee_rao.0.max(1));
-    format!("{} %", u128::from(row.approvals_rao.0) * 100 / total)
 }

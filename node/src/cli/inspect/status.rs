@@ -16,11 +16,13 @@ use serde_json::json;
 use crate::api::Client;
 use crate::api::rounds::Rounds;
 use crate::api::types::{Amount, JoinStatus, Ready, Status, SyncStatus};
-use crate::cli::common::api::{ApiArgs, short_hash, short_units};
+use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;
+use crate::cli::common::tables::{short_hash, short_units};
 use crate::cli::exit::Failure;
-use crate::cli::submission::status::status_text;
-use crate::cli::{Global, output, prize};
+use crate::cli::steps::entering::status::status_text;
+use crate::cli::steps::prizes::lines;
+use crate::cli::{Global, output};
 use crate::units::{now_ms, show_ms, show_time};
 
 /// Show the status of a node and its subnet.
@@ -62,7 +64,7 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let ready = client.readiness()?;
     // A published explorer does not serve this route.
     let rounds = client.rounds(Some(2)).unwrap_or_default();
-    let prizes = prize::lines(&client).into_iter().chain(prize::missing_payee(&client));
+    let prizes = lines::lines(&client).into_iter().chain(lines::missing_payee(&client));
     let more = entry(&client, &status).into_iter().chain(prizes);
     let more = more.map(|(name, value)| format!("{name:10} {}\n", text::line(&value)));
     output::print(&(text(&status, &ready, &rounds) + &more.collect::<String>()))

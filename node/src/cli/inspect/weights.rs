@@ -6,8 +6,9 @@ use ganglion_base::diagnostics::Code;
 use serde_json::json;
 
 use crate::api::types::{EpochDetail, WeightsRow};
-use crate::cli::common::api::{ApiArgs, Rows, share, short, with_hint};
+use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, share};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 

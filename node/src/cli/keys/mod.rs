@@ -16,11 +16,11 @@ use serde_json::{Value, json};
 
 use self::history::HistoryCommand;
 use super::common::address;
+use super::common::password::PasswordArgs;
 use super::exit::Failure;
 use super::{Global, output};
 use crate::keys::{
-    KeyError, KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, Prompt, SecretUri,
-    WordCount, peer_id,
+    KeyError, KeyFile, KeyKind, KeyPair, Password, Phrase, SecretUri, WordCount, peer_id,
 };
 
 /// Shown whenever a key is created or imported.
@@ -104,28 +104,6 @@ struct FileArgs {
     force: bool,
     #[command(flatten)]
     password: NewPasswordArgs,
-}
-
-/// Flags for the password of an existing key.
-#[derive(Clone, Debug, Default, Args)]
-pub(crate) struct PasswordArgs {
-    /// File with the password in its first line, also `GANGLION_PASSWORD_FILE`
-    #[arg(long, value_name = "FILE")]
-    password_file: Option<PathBuf>,
-}
-
-impl PasswordArgs {
-    /// Creates the equivalent of `--password-file FILE`.
-    pub(crate) const fn of_file(file: PathBuf) -> Self {
-        Self { password_file: Some(file) }
-    }
-
-    /// Returns the password source: the flag, else the environment, else a prompt.
-    pub(crate) fn source(&self) -> PasswordSource {
-        let file = self.password_file.clone();
-        let file = file.or_else(|| super::paths::variable("GANGLION_PASSWORD_FILE"));
-        file.map_or(PasswordSource::Ask(Prompt::OnTerminal), PasswordSource::File)
-    }
 }
 
 #[derive(Debug, Args)]
@@ -344,20 +322,6 @@ fn list(global: &Global) -> Result<(), Failure> {
         let _ = writeln!(text, "{:7}  {:20}  {}{open}", key.kind.name(), key.name, key.address);
     }
     output::print(&text)
-}
-
-/// Returns the path and public key of a local key.
-pub(crate) fn find(
-    global: &Global,
-    kind: KeyKind,
-    name: &str,
-) -> Result<(PathBuf, [u8; 32]), Failure> {
-    let (path, file) = global.home().read_key(kind, name)?;
-    let public = file.public().ok_or_else(|| {
-        let message = format!("{} has no public key", path.display());
-        Failure::input(Code::KEY_WITHOUT_ADDRESS, message)
-    })?;
-    Ok((path, public))
 }
 
 fn seed_tail(global: &Global, args: &SeedTailArgs) -> Result<(), Failure> {

@@ -103,7 +103,7 @@ impl Record {
             return Err(NodeError::Retired.into());
         }
         let signed = contents.watermark.ok().flatten().map_or(0, |watermark| watermark.epoch);
-        let running: Option<Status> = crate::cli::operate::db::info::status(config);
+        let running: Option<Status> = crate::cli::common::stopped_node::status(config);
         if let Some(status) = running {
             return Ok(Self { open: status.epoch + 1, signed, stored: status.epoch });
         }

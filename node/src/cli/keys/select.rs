@@ -2,15 +2,15 @@
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::files::Access;
-use ganglion_base::{files, lock_settings};
+use ganglion_base::files::{self, Access};
+use ganglion_base::lock_settings;
 use serde_json::json;
 
-use crate::cli::common::address;
 use crate::cli::common::stopped_node::NodeArgs;
+use crate::cli::common::{address, settings};
 use crate::cli::exit::Failure;
-use crate::cli::operate::{config, init};
-use crate::cli::{Global, output, service};
+use crate::cli::steps::running::{service_keys, store};
+use crate::cli::{Global, output};
 use crate::config::{ConfigArgs, FILE_NAME, MANIFEST_NAME};
 use crate::keys::{KeyFile, KeyKind, PasswordSource};
 
@@ -38,7 +38,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
         password_file: args.password_file.clone(),
         ..args.node.settings()
     };
-    let config = config::resolve(global, &settings)?;
+    let config = settings::resolve(global, &settings)?;
     if !config.data_dir.join(FILE_NAME).exists() {
         let message = format!("there is no {FILE_NAME} in {}", config.data_dir.display());
         return Err(Failure::input(Code::NOT_INITIALISED, message).with_hint(
@@ -54,7 +54,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
         })?;
     }
 
-    let service = service::follow_key(&config)?;
+    let service = service_keys::follow_key(&config)?;
     let _lock = lock_settings(&config.data_dir)?;
     // The stored settings always name the data directory's copy of the manifest.
     let copy = config.data_dir.join(MANIFEST_NAME);
@@ -62,7 +62,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
         let text = files::read_text(&config.manifest, crate::manifest::BYTES_MAX)?;
         files::write_atomic(&copy, text.as_bytes(), Access::Shared, false)?;
     }
-    init::store_settings(global, &settings)?;
+    store::store_settings(global, &settings)?;
 
     for name in ["GANGLION_HOTKEY", "GANGLION_PASSWORD_FILE"] {
         if std::env::var_os(name).is_some() {

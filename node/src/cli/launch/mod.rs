@@ -1,7 +1,5 @@
 //! `ganglion launch`: tests a project, writes its manifest, and starts the first founder's node.
 
-pub(crate) mod public;
-
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
@@ -16,17 +14,19 @@ use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest};
 
+use super::common::settings::resolve;
+use super::common::terminal;
+use super::steps::joining::args::JoinArgs;
+use super::steps::joining::founding::NodeArgs;
+use super::steps::joining::{founder_line, nodes};
+use super::steps::project::lineup::{Project, set_test_size};
+use super::steps::project::public;
+use super::steps::project::publishing::require_no_test_data;
+use super::steps::project::tested::{self, Tested};
+use super::steps::subnet::heats;
+use super::steps::subnet::model::Model;
 use crate::cli::common::local_nodes;
-use crate::cli::dev::lineup::{Project, set_test_size};
 use crate::cli::exit::Failure;
-use crate::cli::founder::{NodeArgs, line};
-use crate::cli::join::args::JoinArgs;
-use crate::cli::join::{nodes, terminal};
-use crate::cli::model::Model;
-use crate::cli::operate::config::resolve;
-use crate::cli::package::pack::require_no_test_data;
-use crate::cli::subnet::heats;
-use crate::cli::subnet::tested::{self, Tested};
 use crate::cli::{Global, output};
 use crate::config::Source;
 use crate::{manifest, models, units};
@@ -71,7 +71,7 @@ pub(crate) struct LaunchArgs {
 }
 
 pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
-    let others = (1..).zip(&args.lines).map(|(number, text)| line::read(number, text));
+    let others = (1..).zip(&args.lines).map(|(number, text)| founder_line::read(number, text));
     let others: Vec<GenesisParticipant> = others.collect::<Result<_, _>>()?;
     let file = args.project.join(public::MANIFEST);
     let is_new = !file.exists();
@@ -85,7 +85,7 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
     let manifest = match (&project, earlier) {
         (Some((project, tested)), _) => {
             let host = host_of(global, &join, project, &tested.manifest)?;
-            let mut founders = vec![crate::cli::founder::own_keys(global, &mut join)?];
+            let mut founders = vec![super::steps::joining::founding::own_keys(global, &mut join)?];
             founders.extend(others);
             require_distinct(&founders)?;
             let name = args.name.unwrap_or_else(|| default_name(&project.dir));
@@ -112,15 +112,19 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
     let local = local_nodes::all(global);
     join.config.node = nodes::name(global, &join.config, &local, manifest.subnet_id());
     // After a relaunch, the project still has the parent's manifest.
-    let node = crate::cli::join::existing_node(global, &join)?;
+    let node = super::steps::joining::setup::existing_node(global, &join)?;
     let node = node.filter(|node| node.has_joined(manifest.subnet_id()));
     let manifest = node.and_then(|node| node.manifest).unwrap_or(manifest);
 
-    let own = crate::cli::founder::own_hotkey(global, &mut join, &manifest)?;
+    let own = super::steps::joining::founding::own_hotkey(global, &mut join, &manifest)?;
     let invitation = invite(&mut join, &endpoint, &manifest, &own)?;
     listen(global, &mut join, &invitation)?;
-    let is_confirmed =
-        crate::cli::founder::confirm(global, &mut join, (&invitation, &manifest), "Launch?")?;
+    let is_confirmed = super::steps::joining::founding::confirm(
+        global,
+        &mut join,
+        (&invitation, &manifest),
+        "Launch?",
+    )?;
 
     if let Some((project, _)) = &project {
         // The package comes first, because the manifest's file marks the launch as decided.
@@ -128,9 +132,10 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
         project.share_downloads(global.home().path())?;
         files::write_atomic(&file, manifest::render(&manifest).as_bytes(), Access::Shared, false)?;
     }
-    let has_data = Host::of(&crate::cli::join::resolve(global, &join)?).test_data().is_some();
+    let has_data =
+        Host::of(&super::steps::joining::setup::resolve(global, &join)?).test_data().is_some();
     announce(global, &invitation, &manifest, has_data)?;
-    crate::cli::founder::start(global, join, (&invitation, manifest), is_confirmed)
+    super::steps::joining::founding::start(global, join, (&invitation, manifest), is_confirmed)
 }
 
 /// Sets the counted sizes of the test sets, and warns if entries could wait for long.
@@ -317,7 +322,7 @@ fn invite(
 
 /// Makes the node listen on the invitation's port, unless the user has chosen addresses.
 fn listen(global: &Global, join: &mut JoinArgs, invitation: &Invitation) -> Result<(), Failure> {
-    let config = crate::cli::join::resolve(global, join)?;
+    let config = super::steps::joining::setup::resolve(global, join)?;
     let is_moved = join.config.external != Vec::from_iter(stored_external(global, join));
     if !join.config.listen.is_empty()
         || (nodes::source(&config, "listen") != Source::Default && !is_moved)

@@ -1,7 +1,6 @@
 //! `ganglion model download`: downloads the subnet's model and prints the commands that serve it.
 
 mod servers;
-mod source;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,13 +12,13 @@ use ganglion_base::text::line;
 use serde_json::json;
 
 use self::servers::SLOTS;
+use super::steps::joining::setup;
+use super::steps::subnet::model::{Model, chosen_track, track_params};
+use super::steps::subnet::tracks;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::subnet::tracks;
-use crate::cli::{Global, join, output, paths};
-
-pub(crate) use self::source::{Model, chosen_track, track_params};
+use crate::cli::{Global, output, paths};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ModelCommand {
@@ -59,7 +58,7 @@ pub(crate) struct DownloadArgs {
 
 fn find(global: &Global, args: &DownloadArgs) -> Result<Model, Failure> {
     let model = if let Some(subnet) = &args.subnet {
-        Model::of(&join::manifest_in(subnet)?, args.track.as_deref())?
+        Model::of(&setup::manifest_in(subnet)?, args.track.as_deref())?
     } else {
         let response = args.api.client(global).and_then(|client| Ok(client.subnet()?));
         let info = response
@@ -153,7 +152,7 @@ fn serving_steps(
     let mut invitation = args
         .subnet
         .as_deref()
-        .and_then(join::as_invitation)
+        .and_then(setup::as_invitation)
         .map_or_else(|| "LINE".into(), shell_word);
     invitation.extend(model.track.iter().map(|track| format!(" --track {}", shell_word(track))));
     let name = model.safe_name();

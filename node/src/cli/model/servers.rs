@@ -5,7 +5,7 @@ use std::path::Path;
 use ganglion_base::text;
 use ganglion_packs::calibrate::Params;
 
-use super::source::Model;
+use crate::cli::steps::subnet::model::Model;
 use crate::units::show_millionths;
 
 /// Concurrent requests of the model server. The node reserves a quarter of them for rounds.

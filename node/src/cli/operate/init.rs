@@ -4,8 +4,8 @@ use std::fs::File;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::files::Access;
-use ganglion_base::{files, lock_settings};
+use ganglion_base::files::{self, Access};
+use ganglion_base::lock_settings;
 use ganglion_config::intended_role;
 use ganglion_config::settings::write_settings;
 use ganglion_storage::{OpenError, Store};
@@ -14,13 +14,13 @@ use serde_json::json;
 
 use crate::cli::common::{address, local_nodes};
 use crate::cli::exit::Failure;
-use crate::cli::wallet::role::RoleFlag;
+use crate::cli::steps::running::store::stored_settings;
+use crate::cli::steps::signing::role::RoleFlag;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source};
+use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME};
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
-use crate::portable::{WORKER_SETTINGS, portable};
 use crate::{manifest, units};
 
 /// Create a node's data directory.
@@ -63,7 +63,7 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
     }
     let (prepared, _lock) = prepare(global, &args)?;
     let subnet = prepared.manifest.subnet_id();
-    crate::cli::founder::forget_new_key(global, &prepared.hotkey);
+    crate::cli::steps::joining::first_start::forget_new_key(global, &prepared.hotkey);
     match Store::init(&prepared.config.data_dir, *subnet.as_bytes()) {
         // Replacing the settings leaves the store as it is.
         Err(OpenError::AlreadyInitialised { .. }) if args.force => {}
@@ -72,8 +72,8 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
     if let Some(warning) = local_nodes::shared_hotkey_warning(global, &prepared.config) {
         output::note(&format!("Warning: {warning}. {}", Code::KEY_SHARED.hint()));
     }
-    crate::cli::service::offer_key(&args.config, &prepared.config);
-    crate::cli::subnet::safety::note(&prepared.manifest, "at genesis");
+    crate::cli::steps::running::service_keys::offer_key(&args.config, &prepared.config);
+    crate::cli::steps::subnet::safety::note(&prepared.manifest, "at genesis");
     report(global, &prepared)
 }
 
@@ -119,24 +119,6 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     Ok((Prepared { config, manifest, hotkey }, lock))
 }
 
-/// Merges these flags into `node.toml`, and keeps its comments. The caller must hold [`lock_settings`].
-pub(crate) fn store_settings(global: &Global, args: &ConfigArgs) -> Result<(), Failure> {
-    let dir = args.data_dir(&global.home())?;
-    // Ignore the environment, which would override the file's values.
-    let settings = |args: &ConfigArgs| {
-        stored_settings(&config::resolve(args, &global.home(), &|_| None)?, true)
-    };
-    let node = args.node.clone();
-    let data_dir = args.data_dir.clone();
-    let no_flags = ConfigArgs { node, data_dir, ..ConfigArgs::default() };
-    let file = dir.join(FILE_NAME);
-    let given = settings(args)?;
-    if file.exists() && settings(&no_flags).is_ok_and(|existing| existing == given) {
-        return Ok(());
-    }
-    Ok(write_settings(&file, &given)?)
-}
-
 fn read_hotkey(config: &Config, global: &Global) -> Result<Hotkey, Failure> {
     let path = &config.hotkey;
     let file = KeyFile::read(path).map_err(|error| match error {
@@ -154,34 +136,6 @@ fn read_hotkey(config: &Config, global: &Global) -> Result<Hotkey, Failure> {
     file.public().map(Hotkey::new).ok_or_else(|| {
         Failure::input(Code::KEY_WITHOUT_ADDRESS, format!("{} has no public key", path.display()))
     })
-}
-
-/// Collects the settings for `node.toml`: the flags, and with `keep_file` the existing file's
-/// values. Defaults and environment variables are not stored.
-fn stored_settings(
-    config: &Config,
-    keep_file: bool,
-) -> Result<Vec<(&'static str, Vec<String>)>, Failure> {
-    let mut stored = vec![("manifest", vec![MANIFEST_NAME.to_owned()])];
-    let is_worker = |shown: &Shown| WORKER_SETTINGS.contains(&shown.key);
-    let has_new_worker = config
-        .shown()
-        .iter()
-        .any(|shown| is_worker(shown) && matches!(shown.source, Source::Flag(_)));
-    for shown in config.shown().iter().filter(|shown| shown.key != "manifest") {
-        let values = match &shown.source {
-            Source::Flag(_) => portable(shown, config)?,
-            _ if has_new_worker && is_worker(shown) => continue,
-            // The file may have the command as a list, but it is passed on as one line.
-            Source::File { .. } if keep_file && !shown.many && shown.values.len() > 1 => {
-                vec![ganglion_base::words::join(&shown.values)]
-            }
-            Source::File { .. } if keep_file => shown.values.clone(),
-            _ => continue,
-        };
-        stored.push((shown.key, values));
-    }
-    Ok(stored)
 }
 
 fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {

@@ -22,9 +22,10 @@ use crate::backup::format::{self, Header, Part, Summary, damaged};
 use crate::backup::{io_error, links};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
+use crate::cli::common::{settings, terminal};
 use crate::cli::exit::Failure;
-use crate::cli::join::terminal;
-use crate::cli::operate::{config, init, recover};
+use crate::cli::operate::recover;
+use crate::cli::steps::running::store;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::keys::KeyFile;
@@ -128,7 +129,7 @@ fn stage(
     rebuild_parents(dir);
     progress.show("looking for peers");
     let settings = ConfigArgs { data_dir: Some(dir.into()), ..args.node.settings() };
-    let bootnodes = config::resolve(global, &settings)?.bootnodes;
+    let bootnodes = settings::resolve(global, &settings)?.bootnodes;
     let mut known: Vec<String> = bootnodes.iter().map(ToString::to_string).collect();
     known.extend(header.peers.iter().cloned());
     let peers = peers::answering(*state.subnet(), &known)?;
@@ -288,7 +289,7 @@ fn move_files(from: &Path, to: &Path) -> io::Result<()> {
 /// Tells the node of the peers to fetch from, and the operator of what is left to do.
 fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Failure> {
     let Staged { header, epoch, peers, waits_for_peer } = staged;
-    let config = config::resolve(global, &args.node.settings())?;
+    let config = settings::resolve(global, &args.node.settings())?;
     let mut bootnodes: Vec<String> = config.bootnodes.iter().map(ToString::to_string).collect();
     // A founder has no bootnodes, and its peers do not know a new machine's address.
     if config.data_dir.join(FILE_NAME).exists()
@@ -302,7 +303,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         }
         bootnodes.truncate(ganglion_p2p::limits::BOOTNODES_MAX);
         let settings = ConfigArgs { bootnodes, ..args.node.settings() };
-        init::store_settings(global, &settings)?;
+        store::store_settings(global, &settings)?;
     }
 
     if !config.data_dir.join(FILE_NAME).exists() && config.bootnodes.is_empty() && !peers.is_empty()

@@ -14,7 +14,7 @@ use ganglion_storage::{SnapshotFiles, Store};
 use ganglion_types::{Canonical as _, Snapshot, limits};
 use serde_json::json;
 
-use crate::cli::common::api::{Rows, short_hash};
+use crate::cli::common::tables::{Rows, short_hash};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
@@ -170,7 +170,7 @@ fn invalid_snapshot(error: &BadSnapshot) -> Failure {
 }
 
 fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
-    let config = super::config::resolve(global, &args.config)?;
+    let config = crate::cli::common::settings::resolve(global, &args.config)?;
     let Some(Checkpoint::Cut(epoch, cut)) = config.checkpoint else {
         let message = "importing a snapshot requires a trusted checkpoint";
         return Err(Failure::input(Code::SNAPSHOT_TRUST, message));

@@ -18,9 +18,9 @@ use tokio::net::TcpListener;
 use crate::api::{ApiError, Client};
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::password::PasswordArgs;
 use crate::cli::exit::Failure;
-use crate::cli::keys::PasswordArgs;
-use crate::cli::wallet::sending::{SendArgs, Sender};
+use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::{Global, output, signals};
 use crate::keys::KeyKind;
 

@@ -10,9 +10,9 @@ use serde_json::json;
 
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::package::pack;
-use crate::cli::worker::plan::RoundArgs;
-use crate::cli::worker::until_stopped;
+use crate::cli::steps::project::publishing;
+use crate::cli::steps::project::rounds::RoundArgs;
+use crate::cli::steps::project::stopping::until_stopped;
 use crate::cli::{Global, output};
 
 /// Install a project's package as a new node would, and try its programs.
@@ -48,7 +48,7 @@ pub(crate) struct CheckArgs {
 }
 
 pub(crate) fn run(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
-    let packed = pack::shown(global, &args.dir)?;
+    let packed = publishing::shown(global, &args.dir)?;
     let usual = Some(args.dir.join("testnet.toml")).filter(|file| file.exists());
     let mut rounds =
         RoundArgs::of_file(args.manifest.clone(), args.testnet.clone().or(usual), args.rounds);

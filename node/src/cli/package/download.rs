@@ -1,20 +1,17 @@
 //! `ganglion package download`: gets a package from a node, verifies it and unpacks it for reading.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
+use ganglion_api::package::{PackageStatus, SubnetPackages};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
-use ganglion_types::package::BYTES_MAX;
-use ganglion_types::submission::SubmissionIndex;
 use serde_json::json;
 
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
-use crate::cli::common::archive::{Parts, exists, save};
-use crate::cli::subnet::tested;
+use crate::cli::steps::project::download::fetch;
+use crate::cli::steps::project::tested;
 use crate::cli::{Global, output};
 
 /// Download a package to read it. Nothing in it is run.
@@ -54,27 +51,6 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     output::print(&format!("Saved package {digest} as {}.\n", line(&path)))
 }
 
-/// Downloads a package from the node, verifies it, and unpacks it into the new directory `output`.
-pub(crate) fn fetch(
-    client: &Client,
-    package: &PackageStatus,
-    output: &Path,
-) -> Result<(), Failure> {
-    let index = index_of(client, package)?;
-    if output.symlink_metadata().is_ok() {
-        return Err(exists(output));
-    }
-    let fetch = |part| client.package_part(&package.digest, part);
-    save(Parts::new(&fetch, &index, mismatch), output, |error| {
-        let message = error.about("the package");
-        if error.is_machine_fault() {
-            return Failure::environment(Code::FILE_UNUSABLE, message);
-        }
-        Failure::check(Code::PACKAGE_CONTENT, message)
-            .with_hint("Do not approve or allow this package.")
-    })
-}
-
 fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a PackageStatus, Failure> {
     let unknown = |message: String| Failure::input(Code::PACKAGE_UNKNOWN, message);
     let Some(start) = start.map(str::to_ascii_lowercase) else {
@@ -87,22 +63,4 @@ fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a Packag
         return Err(unknown(format!("several packages have a digest that begins with {start}")));
     }
     Ok(first)
-}
-
-/// Downloads the archive's index and verifies it against the package's digest.
-fn index_of(client: &Client, package: &PackageStatus) -> Result<SubmissionIndex, Failure> {
-    if package.state == PackageState::Fetching {
-        let why = package.problem.as_ref().map_or_default(|why| format!(": {why}"));
-        let message = format!("the node is still fetching the package{why}");
-        return Err(Failure::check(Code::PACKAGE_TRANSFER, message));
-    }
-    let index = client.package_index(&package.digest)?;
-    let is_right = |index: &SubmissionIndex| {
-        index.digest().to_hex() == package.digest && index.size() <= BYTES_MAX
-    };
-    SubmissionIndex::from_bytes(&index).ok().filter(is_right).ok_or_else(mismatch)
-}
-
-fn mismatch() -> Failure {
-    Failure::check(Code::PACKAGE_TRANSFER, "the node sent bytes that do not match the digest")
 }

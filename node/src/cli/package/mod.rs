@@ -2,10 +2,9 @@
 
 pub(crate) mod check;
 mod consent;
-pub(crate) mod declared;
 pub(crate) mod download;
 pub(crate) mod pack;
-mod show;
+pub(super) mod show;
 
 use clap::Subcommand;
 use ganglion_api::package::SubnetPackages;

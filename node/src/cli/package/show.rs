@@ -1,18 +1,14 @@
 //! `ganglion package show`: the subnet's package and its pending upgrades, as a node has them.
 
-use std::fmt::Write as _;
-
 use clap::Args;
 use ganglion_api::package::{PackageState, PackageStatus, PackageUpgrade};
 use ganglion_base::exit::Failure;
-use ganglion_base::text::line;
-use serde_json::json;
 
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
+use crate::cli::steps::project::publishing::{contents, row, rows};
 use crate::cli::{Global, output};
-use crate::units::show_bytes;
 
 /// Show the subnet's package and its pending upgrades.
 #[derive(Debug, Args)]
@@ -56,39 +52,6 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     freshness.print(&sections.collect::<Vec<_>>().join("\n"))
 }
 
-fn row(text: &mut String, name: &str, value: &str) {
-    let _ = writeln!(text, "  {name:13}{}", line(value));
-}
-
-/// Formats a package's metadata as indented lines.
-pub(super) fn contents(package: &PackageStatus) -> String {
-    let mut text = String::new();
-    row(&mut text, "digest", &package.digest);
-    row(&mut text, "size", &show_bytes(package.size));
-    for (name, value) in [
-        ("description", &package.description),
-        ("validator", &package.validator),
-        ("miner", &package.miner),
-        ("runner", &package.runner),
-        ("requirements", &package.requirements),
-        ("python", &package.python),
-        ("confinement", &package.confinement.as_ref().map(ToString::to_string)),
-    ] {
-        rows(&mut text, name, value.as_deref());
-    }
-    for link in &package.links {
-        row(&mut text, "link", &format!("{}: {}", link.name, link.url));
-    }
-    text
-}
-
-/// Appends one row per line of `value`, labelling only the first.
-fn rows(text: &mut String, name: &str, value: Option<&str>) {
-    for (at, part) in value.unwrap_or_default().lines().enumerate() {
-        row(text, if at == 0 { name } else { "" }, part);
-    }
-}
-
 fn progress(package: &PackageStatus) -> String {
     let mut text = String::new();
     let state = match package.state {
@@ -104,6 +67,7 @@ fn progress(package: &PackageStatus) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
 
     #[test]
     fn escapes_and_indents_author_text() {

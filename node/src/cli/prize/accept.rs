@@ -8,11 +8,12 @@ use ganglion_chain::prize::{Account, COIN_DECIMALS, parse_tokens, show_tokens};
 use ganglion_runtime::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_budget};
 use serde_json::json;
 
-use super::{Agreement, Own, Prize, chain_failure, columns, describe, setup_failure};
+use super::{Agreement, Own, Prize, chain_failure, describe, setup_failure};
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::payee::prizes;
+use crate::cli::steps::prizes::lines::columns;
+use crate::cli::steps::prizes::payee::prizes;
 use crate::cli::{Global, output};
 
 const ACCEPTED_MAX: usize = 16;

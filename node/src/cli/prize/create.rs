@@ -11,11 +11,12 @@ use ganglion_types::SubnetId;
 
 use super::deploy::Deployment;
 use super::{
-    Agreement, Own, Prize, RISKS, accept, chain_failure, columns, describe, show, sponsor_warnings,
+    Agreement, Own, Prize, RISKS, accept, chain_failure, describe, show, sponsor_warnings,
 };
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::payee::prizes;
+use crate::cli::steps::prizes::lines::columns;
+use crate::cli::steps::prizes::payee::prizes;
 use crate::cli::{Global, output};
 use crate::units::{now_ms, parse_ms, parse_time};
 

@@ -3,7 +3,6 @@
 mod accept;
 mod create;
 mod deploy;
-pub(crate) mod pay;
 mod referee;
 pub(crate) mod show;
 mod sponsor_warnings;
@@ -25,7 +24,6 @@ use ganglion_runtime::prizes::{
 
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::payee::reminder_of_node;
 use crate::cli::{Global, output};
 use crate::units::show_time;
 
@@ -87,7 +85,7 @@ impl Agreement {
             )
             .with_hint("To go on anyway, add --accept-risks."));
         }
-        crate::cli::join::terminal::confirm(global, self.yes, "", question)
+        super::common::terminal::confirm(global, self.yes, "", question)
     }
 }
 
@@ -294,22 +292,9 @@ fn describe(
     rows
 }
 
-fn columns(rows: &[(&str, String)]) -> String {
-    rows.iter().map(|(name, value)| format!("{name:10} {value}")).collect::<Vec<_>>().join("\n")
-}
-
-/// Returns a line for each prize that a node knows of, for `join` and `status`.
-pub(crate) fn lines(client: &crate::api::Client) -> Vec<(&'static str, String)> {
-    pay::list(client).prizes.iter().flat_map(pay::rows).collect()
-}
-
-/// Returns a line for a miner's node that a prize cannot reach.
-pub(crate) fn missing_payee(client: &crate::api::Client) -> Option<(&'static str, String)> {
-    Some(("warning", reminder_of_node(client)?.into()))
-}
-
 #[cfg(test)]
 mod tests {
+    use super::super::steps::prizes::lines::columns;
     use super::*;
 
     const DAY: u64 = 24 * 60 * 60;

@@ -1,7 +1,6 @@
 //! `ganglion prize show` and `stop`, which only read.
 
 use clap::Args;
-use ganglion_api::states::NodeRole;
 use ganglion_api::{PrizePay, PrizeRow};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text;
@@ -12,13 +11,14 @@ use ganglion_runtime::prizes::{
 use ganglion_types::Coldkey;
 use serde_json::{Value, json};
 
-use super::pay::Pay;
-use super::{Prize, chain_failure, columns, data_dir, describe, setup_failure};
+use super::{Prize, chain_failure, data_dir, describe, setup_failure};
 use crate::api::Client;
 use crate::cli::common::address;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::payee::{known_notes, prizes};
+use crate::cli::steps::prizes::lines::{columns, own_coldkey};
+use crate::cli::steps::prizes::pay::Pay;
+use crate::cli::steps::prizes::payee::{known_notes, prizes};
 use crate::cli::{Global, output};
 use crate::units::show_time;
 
@@ -124,16 +124,6 @@ pub(super) fn to_json(prize: &Prize, doubts: &[Doubt]) -> Value {
     })
 }
 
-pub(crate) fn own_coldkey(client: &Client) -> Option<Coldkey> {
-    let hotkey = client.status().ok()?.hotkey;
-    let rows = client.metagraph().ok()?.rows;
-    rows.into_iter()
-        .find(|row| row.hotkey == hotkey && row.role == NodeRole::Miner)?
-        .coldkey
-        .parse()
-        .ok()
-}
-
 /// Says what a coldkey has received, or why it cannot be paid.
 fn own_pay(
     chain: &dyn Sponsoring,
@@ -220,12 +210,12 @@ fn print_reported(global: &Global, client: &Client, pay: Option<&Pay>) -> Result
         return output::print_json(&output::tagged("ganglion/prizes/1", List { prizes }));
     }
 
-    let mut rows = super::lines(client);
+    let mut rows = crate::cli::steps::prizes::lines::lines(client);
     if rows.is_empty() {
         return output::print("No validator reports a prize.\n");
     }
     if pay.is_none_or(|pay| pay.prizes.is_empty()) {
-        rows.extend(super::missing_payee(client));
+        rows.extend(crate::cli::steps::prizes::lines::missing_payee(client));
     }
     output::print(&format!("{}\n{}", columns(&rows), pay.map_or_default(Pay::text)))
 }

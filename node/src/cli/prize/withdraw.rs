@@ -10,10 +10,11 @@ use ganglion_runtime::prizes::RefereeSettings;
 use serde_json::json;
 
 use super::wait::wait;
-use super::{Own, Prize, chain_failure, columns, setup_failure};
+use super::{Own, Prize, chain_failure, setup_failure};
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::terminal::confirm;
 use crate::cli::exit::Failure;
-use crate::cli::join::terminal::confirm;
+use crate::cli::steps::prizes::lines::columns;
 use crate::cli::{Global, output};
 use crate::units::show_time;
 

@@ -8,14 +8,13 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access, FileError};
-use ganglion_types::ParamValue::Table;
-use ganglion_types::TaskParams;
+use ganglion_types::ParamValue::{self, Table};
 use ganglion_types::package::PARAM;
-use ganglion_types::{ParamValue, Track, Tracks};
+use ganglion_types::{TaskParams, Track, Tracks};
 use serde::{Deserialize, Serialize};
 
 use crate::cli::exit::Failure;
-use crate::cli::subnet::tracks;
+use crate::cli::steps::subnet::tracks;
 use crate::manifest::params::render_value;
 
 const FILE: &str = "proposed.json";

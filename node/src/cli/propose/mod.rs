@@ -20,17 +20,19 @@ use ganglion_types::{Change, Epoch, Manifest, Operation, Parameters, TaskParams,
 
 use self::merge::{Merge, Versions};
 use self::times::NewTimes;
+use super::common::terminal;
+use super::steps::project::joined::Joined;
+use super::steps::project::lineup::Project;
+use super::steps::project::own_subnet::OwnSubnet;
+use super::steps::project::public::MANIFEST;
+use super::steps::project::publishing;
+use super::steps::subnet::tracks;
+use super::steps::voting::diff::{self, Diff};
+use super::steps::voting::sending;
+use super::steps::voting::task_params::{self, params_change};
+use super::steps::voting::voter::{Voter, VoterArgs};
 use crate::api::types::RevisionRow;
-use crate::cli::dev::joined::Joined;
-use crate::cli::dev::lineup::Project;
-use crate::cli::dev::own_subnet::OwnSubnet;
 use crate::cli::exit::{Exit, Failure};
-use crate::cli::join::terminal;
-use crate::cli::launch::public::MANIFEST;
-use crate::cli::package::pack;
-use crate::cli::review::diff::{self, Diff};
-use crate::cli::subnet::voter::{Voter, VoterArgs};
-use crate::cli::subnet::{revise, task_params, tracks};
 use crate::cli::{Global, output};
 use crate::manifest::params::Assignment;
 use crate::units::{show_millionths, show_ms};
@@ -85,7 +87,7 @@ pub(crate) struct ProposeArgs {
 pub(crate) fn run(global: &Global, args: &ProposeArgs) -> Result<(), Failure> {
     let send = &args.sign.sign.send;
     let project = Project::load(&args.dir)?;
-    pack::require_no_test_data(global, &project.dir, &project.packed)?;
+    publishing::require_no_test_data(global, &project.dir, &project.packed)?;
     let node = Joined::running(global, &send.api)?;
     let launched = launched(&project, &node)?;
     let in_force = node.manifest.task.params.clone().ok_or_else(task_params::no_task_params)?;
@@ -258,9 +260,9 @@ fn propose_upgrade(
     let voter = Voter::new(global, &args.sign)?.after(voter);
     if !send.dry_run {
         project.share_downloads(global.home().path())?;
-        pack::upload(&voter.sender.client, &project.packed)?;
+        publishing::upload(&voter.sender.client, &project.packed)?;
     }
-    revise::send_proposal(&voter, proposal(&voter))?;
+    sending::send_proposal(&voter, proposal(&voter))?;
     if !send.dry_run {
         merge.record()?;
     }
@@ -300,7 +302,7 @@ fn propose_first(
 
     let voter = Voter::new(global, &args.sign)?.after(earlier);
     let effective = Epoch::new(voter.report.epoch.saturating_add(voter.report.revision_delay));
-    revise::send_proposal(&voter, Operation::Revise { effective, changes: first.changes() })?;
+    sending::send_proposal(&voter, Operation::Revise { effective, changes: first.changes() })?;
     if !send.dry_run {
         first.merge.record()?;
     }
@@ -457,10 +459,4 @@ fn describe(
         );
     }
     Ok(text)
-}
-
-/// Formats the change of all params but the package, with later lines indented by `indent`.
-pub(crate) fn params_change(from: &TaskParams, to: &TaskParams, indent: usize) -> String {
-    let [from, to] = [from, to].map(without_package);
-    task_params::difference(&from, &to, &" ".repeat(indent)).trim().into()
 }

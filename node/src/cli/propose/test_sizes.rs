@@ -5,9 +5,9 @@ use ganglion_play::TestSet;
 use ganglion_types::Manifest;
 
 use super::merge::{Merge, Versions};
-use crate::cli::dev::lineup::{Project, set_test_size};
 use crate::cli::exit::Failure;
 use crate::cli::output;
+use crate::cli::steps::project::lineup::{Project, set_test_size};
 
 /// A count is an estimate, and a new size restarts the heat. So sizes count as equal if the smaller
 /// is at least this share of the larger.

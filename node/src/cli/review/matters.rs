@@ -13,19 +13,19 @@ use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Hotkey, Manifest, TaskParams, Tracks};
 use serde_json::{Value, json};
 
-use super::diff::{self, Diff};
 use super::unknown;
 use crate::api::Client;
-use crate::api::types::{InForce, RevisionRow};
+use crate::api::types::RevisionRow;
 use crate::cli::common::api::short;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
-use crate::cli::inspect::seats::approved;
-use crate::cli::subnet::revisions::{self, support};
-use crate::cli::subnet::task_params::from_json;
-use crate::cli::subnet::tracks;
-use crate::cli::wallet::lead_warning::revision_text;
-use crate::cli::{output, propose};
+use crate::cli::output;
+use crate::cli::steps::signing::lead_warning::revision_text;
+use crate::cli::steps::subnet::tracks;
+use crate::cli::steps::voting::admission::approved;
+use crate::cli::steps::voting::diff::{self, Diff};
+use crate::cli::steps::voting::revisions::{changes, support};
+use crate::cli::steps::voting::task_params::{self, from_json};
 
 /// A diff is printed in pieces of this size.
 const PRINTED_BYTES: usize = 64 << 10;
@@ -102,7 +102,7 @@ impl Matters {
                 Some(_) => Change::Upgrade(current.clone(), former),
                 None => Change::Upgrade(former, current.clone()),
             };
-            let heading = super::last_upgrade(last, clock);
+            let heading = crate::cli::steps::voting::revisions::last_upgrade(last, clock);
             all.push(Matter { tracks, ..Matter::new(last.id, Stage::InForce, heading, change) });
         }
         for row in &report.revisions {
@@ -110,7 +110,7 @@ impl Matters {
             let change = match (&row.task_params, &tracks) {
                 (Some(params), _) => Change::Upgrade(current.clone(), from_json(params)?),
                 (None, Some(_)) => Change::Tracks(current.clone()),
-                (None, None) => Change::Other(revisions::changes(client, row)?),
+                (None, None) => Change::Other(changes(client, row)?),
             };
             let stage = if row.decided_at.is_some() { Stage::Decided } else { Stage::Proposed };
             let heading = heading(row, &report, clock);
@@ -308,7 +308,7 @@ impl Matter {
             Change::Other(changes) => return output::print(&format!("{text}  changes  {changes}")),
         };
 
-        let _ = writeln!(text, "  params   {}", propose::params_change(from, to, 11));
+        let _ = writeln!(text, "  params   {}", task_params::params_change(from, to, 11));
         let Ok(diff) = self.diff(client) else {
             text += "  code     CANNOT BE READ: this node lacks the package, or it is invalid. Do not \
                      approve it yet;\n           `ganglion package show` says why.\n";
@@ -349,7 +349,7 @@ impl Matter {
 
     pub(super) fn json(&self, client: &Client) -> Value {
         let changes = match &self.change {
-            Change::Upgrade(from, to) => propose::params_change(from, to, 0) + "\n",
+            Change::Upgrade(from, to) => task_params::params_change(from, to, 0) + "\n",
             Change::Tracks(_) => String::new(),
             Change::Other(changes) => changes.clone(),
         } + &self.tracks_text();

@@ -1,12 +1,10 @@
 //! `ganglion review`: shows what awaits an operator's decision, and signs the answers.
 
-pub(crate) mod diff;
 mod matters;
 
 use std::path::PathBuf;
 
 use clap::Args;
-use ganglion_api::LastUpgrade;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent};
@@ -15,16 +13,17 @@ use ganglion_types::package::PackageId;
 use serde_json::json;
 
 use self::matters::{Matter, Matters, Stage};
+use super::common::terminal;
+use super::steps::project::joined::Joined;
+use super::steps::project::lineup;
+use super::steps::signing::balances;
+use super::steps::voting::revisions::last_upgrade;
+use super::steps::voting::voter::{Voter, VoterArgs};
+use super::steps::voting::{admission, sending, upgrade};
 use crate::api::Client;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::syncing::synced_status;
-use crate::cli::dev::joined::Joined;
-use crate::cli::dev::lineup;
 use crate::cli::exit::Failure;
-use crate::cli::join::terminal;
-use crate::cli::subnet::voter::{Voter, VoterArgs};
-use crate::cli::subnet::{revise, upgrade};
-use crate::cli::wallet::{balances, seats};
 use crate::cli::{Global, output};
 
 /// The lines of a diff that are shown unasked.
@@ -111,7 +110,7 @@ pub(crate) fn run(global: &Global, args: &ReviewArgs) -> Result<(), Failure> {
         return review.act(matters.revision(id)?, answer);
     }
     if let Some(uid) = args.admit {
-        return seats::send_admission(global, &args.sign.sign, matters.candidate(uid)?);
+        return admission::send_admission(global, &args.sign.sign, matters.candidate(uid)?);
     }
     if global.json {
         return output::print_json(&matters.json(&review.client));
@@ -147,7 +146,11 @@ impl Review<'_> {
             if matters.is_member && !is_interactive {
                 output::print(&format!("  ganglion review --admit {uid}{flags}\n"))?;
             } else if matters.is_member && terminal::ask("", "Admit it? [y/N]").starts_with('y') {
-                seats::send_admission(self.global, &self.args.sign.sign, matters.candidate(*uid)?)?;
+                admission::send_admission(
+                    self.global,
+                    &self.args.sign.sign,
+                    matters.candidate(*uid)?,
+                )?;
             }
         }
         if matters.revisions.is_empty() && matters.candidates().is_empty() {
@@ -195,7 +198,7 @@ impl Review<'_> {
                 upgrade::warn_voter(&voter, matter.id)?;
                 matter.warn_of_unread(&self.client);
                 self.require_same_tasks(matter)?;
-                revise::send_approval(&voter, matter.id)?;
+                sending::send_approval(&voter, matter.id)?;
                 self.allow(matter, answer).map(drop)
             }
             Answer::Approve | Answer::Allow => {
@@ -268,7 +271,7 @@ impl Review<'_> {
             let open = after.revocable.iter().find(|row| row.id == id);
             let (outcome, text) = match (open, last) {
                 (Some(row), _) => {
-                    let support = crate::cli::subnet::revisions::support(row.support_rao, &after);
+                    let support = super::steps::voting::revisions::support(row.support_rao, &after);
                     let others = format!("Others vote with `ganglion review --undo {id}`.");
                     ("pending", format!("That {support}. {others}"))
                 }
@@ -302,21 +305,6 @@ fn choices(matter: &Matter) -> Vec<(&'static str, &'static str, Answer)> {
         (matter.may_vote && matter.stage != Stage::Proposed, ("undo", "[u]ndo", Answer::Undo)),
     ];
     all.into_iter().filter_map(|(is_offered, choice)| is_offered.then_some(choice)).collect()
-}
-
-/// Says until when an upgrade can be undone, or from when it is.
-pub(super) fn last_upgrade(last: &LastUpgrade, clock: EpochClock) -> String {
-    let LastUpgrade { id, since, until, .. } = last;
-    match last.returns_at {
-        Some(epoch) => format!(
-            "The subnet rolls back to the code and params before revision {id} from {}.",
-            clock.from(epoch)
-        ),
-        None => format!(
-            "Revision {id} is in force since epoch {since}, and can be undone until the end of {}.",
-            clock.end_of(*until)
-        ),
-    }
 }
 
 fn unknown(message: String) -> Failure {

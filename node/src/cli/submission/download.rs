@@ -1,28 +1,22 @@
 //! `ganglion submission download`: fetches a submission through a node, verifies and unpacks it.
 
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::competition::Leaderboard;
-use ganglion_api::submissions::{Holding, SubmissionDetail};
-use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_base::pause;
 use ganglion_base::text::line;
-use ganglion_types::extensions::is_record_name;
-use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 use serde_json::json;
 
-use super::{archive_failure, is_recorded, submission_error, terms};
 use crate::api::Client;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::ApiArgs;
-use crate::cli::common::archive::{Parts, exists, save};
-use crate::cli::common::progress::ProgressLine;
-use crate::cli::subnet::tested::mark_if_project;
-use crate::cli::subnet::tracks::in_force;
-use crate::cli::wallet::tracker::PAUSE;
+use crate::cli::common::archive::exists;
+use crate::cli::steps::entering::download::{download, names_leader};
+use crate::cli::steps::entering::terms::terms;
+use crate::cli::steps::project::tested::mark_if_project;
+use crate::cli::steps::subnet::tracks::in_force;
 use crate::cli::{Global, output};
 use crate::units::{parse_ms, show_bytes};
 
@@ -85,10 +79,6 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     ))
 }
 
-pub(super) fn names_leader(miner: &str) -> bool {
-    miner == "leader" || miner.strip_prefix("leader:").is_some_and(is_record_name)
-}
-
 /// Returns the leaderboard of every track, including the retired ones.
 fn boards(client: &Client) -> impl Iterator<Item = Leaderboard> {
     let tracks = in_force(client).unwrap_or_default();
@@ -139,65 +129,4 @@ fn readable_entry(client: &Client, miner: String) -> String {
         }
     }
     miner
-}
-
-/// Verifies the submission of `miner`, and unpacks it as `output`.
-pub(crate) fn download(
-    client: &Client,
-    miner: &str,
-    output: &Path,
-    stall_timeout: Duration,
-) -> Result<(SubmissionDetail, SubmissionIndex), Failure> {
-    let row = client.submission(miner).map_err(submission_error)?;
-    // The leader can change during the download.
-    let id = if names_leader(miner) { row.uid.to_string() } else { miner.into() };
-    let fetch = |part| client.submission_part(&id, part);
-    let last = row.size.saturating_sub(1) / PART_BYTES;
-    // A node that holds a public submission needs no token.
-    match fetch(u32::try_from(last).unwrap_or(u32::MAX)) {
-        Ok(_) => {}
-        Err(error) if row.private && error.status() == Some(403) => {
-            let message = format!("cannot download from uid {}: {error}", row.uid);
-            return Err(Failure::check(Code::SUBMISSION_PRIVATE, message));
-        }
-        Err(_) => wait_for_node(client, &id, stall_timeout)?,
-    }
-    let index = client.submission_index(&id)?;
-    let index = SubmissionIndex::from_bytes(&index).ok().filter(|index| is_recorded(index, &row));
-    let index = index.ok_or_else(mismatch)?;
-    save(Parts::new(&fetch, &index, mismatch), output, archive_failure)?;
-    Ok((row, index))
-}
-
-fn mismatch() -> Failure {
-    Failure::check(
-        Code::SUBMISSION_MISMATCH,
-        "the node sent bytes that do not match the ledger's record",
-    )
-}
-
-/// Asks the node to fetch the submission, and waits until it completes or stalls.
-fn wait_for_node(client: &Client, id: &str, stall_timeout: Duration) -> Result<(), Failure> {
-    let mut line = ProgressLine::new();
-    let mut max_held = 0;
-    let mut progressed = Instant::now();
-    loop {
-        let Holding { held_bytes, size, problem, .. } =
-            client.fetch_submission(id).map_err(submission_error)?;
-        if held_bytes == size {
-            return Ok(());
-        }
-        if held_bytes > max_held {
-            max_held = held_bytes;
-            progressed = Instant::now();
-        }
-        let progress = format!("{} of {}", show_bytes(held_bytes), show_bytes(size));
-        if progressed.elapsed() > stall_timeout {
-            let reason = problem.map_or_default(|problem| format!(": {problem}"));
-            let message = format!("the download stalled at {progress}{reason}");
-            return Err(Failure::check(Code::SUBMISSION_UNAVAILABLE, message));
-        }
-        line.show(&format!("the node is fetching it: {progress}"));
-        pause(PAUSE);
-    }
 }

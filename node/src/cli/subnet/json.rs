@@ -11,11 +11,12 @@ use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifes
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
-use super::current::Current;
-use super::{
-    fields, lifecycle, marking, payout, periods, relaunch, safety, serving, show, task, win_time,
-};
+use super::{relaunch, show};
 use crate::cli::output;
+use crate::cli::steps::subnet::current::Current;
+use crate::cli::steps::subnet::{
+    fields, lifecycle, marking, payout, periods, safety, serving, task, win_time,
+};
 use crate::manifest::{Committee, timetable};
 
 /// Returns the whole document. `manifest` is the subnet at genesis, and `current` has the revisions

@@ -1,31 +1,12 @@
 //! `ganglion subnet`: writes and checks manifests, and shows and revises a running subnet's parameters.
 
-mod consequences;
-pub(crate) mod current;
-mod fields;
-pub(crate) mod genesis_keys;
-pub(crate) mod heats;
 pub(crate) mod invite;
 mod json;
-mod lifecycle;
-mod marking;
 pub(crate) mod new;
-mod payout;
-pub(crate) mod periods;
-mod registry;
 pub(crate) mod relaunch;
 pub(crate) mod revise;
 pub(crate) mod revisions;
-pub(crate) mod safety;
-mod serving;
 mod show;
-pub(crate) mod task;
-pub(crate) mod task_params;
-pub(crate) mod tested;
-pub(crate) mod tracks;
-pub(crate) mod upgrade;
-pub(crate) mod voter;
-mod win_time;
 
 use std::path::PathBuf;
 
@@ -37,9 +18,10 @@ use serde_json::json;
 use self::json::ParticipantJson;
 use super::common::address;
 use super::common::api::ApiArgs;
+use super::common::names::checked_name;
+use super::common::password::PasswordArgs;
 use super::exit::Failure;
-use super::keys::PasswordArgs;
-use super::wallet::record::checked_name;
+use super::steps::subnet::drafting;
 use super::{Global, output};
 use crate::keys::{KeyFile, KeyKind};
 use crate::manifest::{self, Genesis};
@@ -72,7 +54,7 @@ Examples:
   ganglion subnet new --name demo --task routes --competition --time-limit 30s
   ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
   ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name")]
-    New(Box<new::NewArgs>),
+    New(Box<drafting::NewArgs>),
     /// Check a manifest and show its schedule, stake and rules
     #[command(after_help = "\
 For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.

@@ -3,29 +3,25 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_api::types::{InForce, Revisions};
+use ganglion_api::types::InForce;
 use ganglion_base::text::line;
 use ganglion_config::{TrackChanges, parameters};
 use ganglion_consensus::ledger::{OWNER_DELAY, closes_registration};
-use ganglion_types::parameters::Declaration;
 use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
-use super::revisions::support;
-use super::task_params::TaskParamsArgs;
-use super::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
-use super::{consequences, heats, marking, payout, tracks};
-use crate::api::types::RevisionRow;
-use crate::cli::common::api::units;
-use crate::cli::common::clock::EpochClock;
-use crate::cli::dev::fork_trial::require_forks;
-use crate::cli::dev::joined::Joined;
+use crate::cli::common::tables::units;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::balances;
-use crate::cli::wallet::sending::Summary;
+use crate::cli::steps::project::fork_trial::require_forks;
+use crate::cli::steps::project::joined::Joined;
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::subnet::{heats, marking, payout, tracks};
+use crate::cli::steps::voting::consequences;
+use crate::cli::steps::voting::sending::{RULES, send_approval, send_proposal};
+use crate::cli::steps::voting::task_params::TaskParamsArgs;
+use crate::cli::steps::voting::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
 use crate::cli::{Global, output};
 
-const RULES: &Declaration = Declaration::known("rules");
 /// Maximum number of other voters that a note lists.
 const VOTERS_SHOWN: usize = 8;
 
@@ -145,52 +141,17 @@ fn check_changes(
     consequences::suggest_safer_values(&sender.client, now, changes);
     marking::warn_of_revision(now, changes);
     consequences::note_durations(now, changes);
-    super::registry::warn_of_revision(&voter.report, changes);
+    crate::cli::steps::subnet::registry::warn_of_revision(&voter.report, changes);
     Ok(())
-}
-
-/// Signs a proposal, and reports what has become of it.
-pub(crate) fn send_proposal(voter: &Voter<'_>, operation: Operation) -> Result<(), Failure> {
-    let before = &voter.report;
-    let signer = voter.signer.address();
-    voter.send(operation, |sender| {
-        let after = sender.client.revisions()?;
-        // Find our revision: the newest one by this signer that did not exist before.
-        let known = |id: u64| before.revisions.iter().any(|revision| revision.id == id);
-        let mine = |revision: &&RevisionRow| revision.proposer == signer && !known(revision.id);
-        Ok(revision_summary(
-            after.revisions.iter().rfind(mine),
-            &after,
-            EpochClock::now(&sender.client)?,
-        ))
-    })
 }
 
 pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
     let voter = Voter::new(global, &args.sign)?;
-    super::upgrade::show_to_voter(&voter, args.id)?;
+    crate::cli::steps::voting::upgrade::show_to_voter(&voter, args.id)?;
     if let Some(changes) = tracks::pending(&voter.sender.client, &voter.report, args.id)? {
         output::note(&format!("Tracks:\n{}", changes.trim_end()));
     }
     send_approval(&voter, args.id)
-}
-
-pub(crate) fn send_approval(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
-    let rows = voter.report.revisions.iter().filter(|revision| revision.id == id);
-    let changes = rows.flat_map(|revision| &revision.changes);
-    for rules in changes.filter(|it| it.number == RULES.number).filter_map(|it| it.to.parse().ok())
-    {
-        require_forks(voter.sender.global, &voter.sender.args.api, rules)?;
-    }
-
-    voter.send(Operation::Approve { revision: id }, |sender| {
-        let after = sender.client.revisions()?;
-        Ok(revision_summary(
-            after.revisions.iter().find(|revision| revision.id == id),
-            &after,
-            EpochClock::now(&sender.client)?,
-        ))
-    })
 }
 
 pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
@@ -259,41 +220,4 @@ fn approval_note(
 
 const fn verb(names: usize) -> &'static str {
     if names == 1 { "is" } else { "are" }
-}
-
-/// Describes whether a revision is pending or decided.
-fn revision_summary(
-    revision: Option<&RevisionRow>,
-    report: &Revisions,
-    clock: EpochClock,
-) -> Summary {
-    let Some(revision) = revision else {
-        return balances::summary(
-            "The revision is no longer pending: `ganglion subnet parameters` shows what is in force.",
-            "revision",
-            json!(null),
-        );
-    };
-
-    let flag = if report.hotkey_voters.is_empty() { "--coldkey" } else { "--hotkey" };
-    let text = match revision.decided_at {
-        Some(_) => {
-            let id = revision.id;
-            let epoch = revision.effective;
-            let last = clock.end_of(epoch.saturating_sub(1));
-            format!(
-                "Revision {id} is decided and takes effect in epoch {epoch}. The revision delay \
-                 ends with {last}."
-            )
-        }
-        None => format!(
-            "Revision {} is pending: it {}. Others can approve it with \
-             `ganglion review` or `ganglion subnet approve {} {flag} NAME`, until the end of {}.",
-            revision.id,
-            support(revision.support_rao, report),
-            revision.id,
-            clock.end_of(revision.lapses_at)
-        ),
-    };
-    balances::summary(text, "revision", json!(revision))
 }

@@ -7,15 +7,17 @@ use comfy_table::Cell;
 use ganglion_api::TrackRule;
 use ganglion_api::types::{InForce, Revisions};
 
-use super::fields::with_duration;
-use super::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
-use super::{consequences, task_params, tracks};
-use crate::api::Client;
-use crate::api::types::{Amount, RevisionRow};
-use crate::cli::common::api::{ApiArgs, Rows, short, units};
+use crate::api::types::RevisionRow;
+use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, units};
 use crate::cli::exit::Failure;
+use crate::cli::steps::subnet::fields::with_duration;
+use crate::cli::steps::subnet::tracks;
+use crate::cli::steps::voting::revisions::{changes, support};
+use crate::cli::steps::voting::task_params;
+use crate::cli::steps::voting::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
 use crate::cli::{Global, output};
 
 /// Show a running subnet's parameters.
@@ -87,7 +89,8 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
         text.push_str("No revisions are pending.\n");
     }
     if let Some(last) = &report.last_upgrade {
-        let _ = writeln!(text, "{}", crate::cli::review::last_upgrade(last, clock));
+        let _ =
+            writeln!(text, "{}", crate::cli::steps::voting::revisions::last_upgrade(last, clock));
     }
 
     let owner = report.owner.as_ref().map_or_else(
@@ -130,31 +133,6 @@ struct Parameters {
     tracks: Vec<TrackRule>,
 }
 
-/// Formats a revision's changes as newline-terminated lines.
-pub(crate) fn changes(client: &Client, revision: &RevisionRow) -> Result<String, Failure> {
-    if let Some(proposed) = &revision.task_params {
-        let current = client.parameters()?.task_params.unwrap_or_default();
-        let from = task_params::from_json(&current)?;
-        let to = task_params::from_json(proposed)?;
-        return Ok(super::upgrade::describe(&from, &to));
-    }
-    let changes: Vec<String> = revision
-        .changes
-        .iter()
-        .map(|change| format!("{} {} -> {}", change.name, change.from, change.to))
-        .collect();
-    let mut text = format!("{}\n", ganglion_base::text::line(&changes.join(", ")));
-    let now = client.parameters()?;
-    let proposed = consequences::changes_of(revision);
-    for line in consequences::durations(&now, &proposed) {
-        let _ = writeln!(text, "  period     {line}");
-    }
-    if let Some(warning) = super::payout::leader_rule_warning(&now, &proposed) {
-        let _ = writeln!(text, "  warning    {warning}");
-    }
-    Ok(text)
-}
-
 fn describe(text: &mut String, revision: &RevisionRow, report: &Revisions, clock: EpochClock) {
     let proposer = short(&revision.proposer);
     let _ = writeln!(text, "  proposed   by {proposer} in epoch {}", revision.proposed_at);
@@ -178,14 +156,4 @@ fn describe(text: &mut String, revision: &RevisionRow, report: &Revisions, clock
         let _ = writeln!(text, "             {key} with {} units", units(stake));
     }
     let _ = writeln!(text, "  expires    at the end of {}", clock.end_of(revision.lapses_at));
-}
-
-/// Compares the stake of some votes with what decides.
-pub(crate) fn support(stake: Amount, report: &Revisions) -> String {
-    let two_thirds = Amount(report.needed_rao.0.saturating_sub(1));
-    format!(
-        "has the votes of {} units of stake, and needs more than {}",
-        units(stake),
-        units(two_thirds)
-    )
 }

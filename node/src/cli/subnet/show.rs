@@ -6,13 +6,14 @@ use ganglion_base::diagnostics::Code;
 use ganglion_config::manifest::table_values;
 use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 
-use super::current::Current;
 use super::json::manifest_json;
-use super::{
-    ShowArgs, fields, lifecycle, marking, payout, periods, relaunch, safety, serving, task,
-};
+use super::{ShowArgs, relaunch};
 use crate::cli::exit::Failure;
-use crate::cli::model::Model;
+use crate::cli::steps::subnet::current::Current;
+use crate::cli::steps::subnet::model::Model;
+use crate::cli::steps::subnet::{
+    fields, lifecycle, marking, payout, periods, safety, serving, task,
+};
 use crate::cli::{Global, output};
 use crate::manifest::{Committee, timetable};
 use crate::units;
@@ -24,7 +25,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         Failure::input(Code::USAGE, "no subnet was named")
             .with_hint("Give a manifest's file, an invitation, or a local node with --node.")
     })?;
-    let manifest = crate::cli::join::manifest_in(&given)?;
+    let manifest = crate::cli::steps::joining::setup::manifest_in(&given)?;
     let committee = Committee::at_genesis(&manifest);
     let current = Current::of(global, &args.api, &manifest)?;
     let when = current.when();
@@ -37,7 +38,10 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     show_head(&mut text, &manifest);
     show_times(&mut text, &manifest);
     task::show(&mut text, &manifest);
-    text += &super::tracks::section(&current.manifest.extensions.tracks.tracks, &current.when());
+    text += &crate::cli::steps::subnet::tracks::section(
+        &current.manifest.extensions.tracks.tracks,
+        &current.when(),
+    );
     show_committee(&mut text, &manifest, &committee);
     show_rules(&mut text, &manifest);
     marking::show(&mut text, &current);

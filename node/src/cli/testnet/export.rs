@@ -63,7 +63,7 @@ pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure
         program: std::env::current_exe().map_err(anyhow::Error::new)?,
         repository: args.image,
         base_image: args.base_image,
-        private: crate::cli::package::pack::hosts_with_data(global),
+        private: crate::cli::steps::project::publishing::hosts_with_data(global),
     };
     let mut exported = export.write()?;
 

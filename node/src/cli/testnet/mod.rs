@@ -268,7 +268,7 @@ async fn fitted(global: &Global, host: &HostArgs, spec: Spec) -> Result<Spec, Fa
     if !spec.fits_marking() {
         return Ok(spec);
     }
-    let tested = crate::cli::subnet::tested::Tested::probed(global, host, spec).await?;
+    let tested = super::steps::project::tested::Tested::probed(global, host, spec).await?;
     tested.note_marking();
     Ok(tested.spec)
 }

@@ -4,13 +4,13 @@ use clap::{Arg, Args};
 use ganglion_types::{Operation, Rao};
 use serde_json::json;
 
-use super::balances;
-use super::describe::percent;
-use super::funds::StakeMove;
-use super::sending::{ColdkeyArgs, Sender};
 use crate::cli::Global;
 use crate::cli::common::address::own_hotkey;
 use crate::cli::exit::Failure;
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::describe::percent;
+use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
+use crate::cli::steps::signing::staking::StakeMove;
 
 /// Delegate stake to a validator.
 #[derive(Debug, Args)]

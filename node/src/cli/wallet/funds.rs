@@ -1,45 +1,15 @@
 //! `ganglion stake`, `unstake` and `transfer`: moving a coldkey's funds.
 
 use clap::Args;
-use ganglion_api::Client;
-use ganglion_types::{Hotkey, Operation, Rao};
+use ganglion_types::{Operation, Rao};
 
-use super::balances;
-use super::receiver::{ConfirmArgs, Receiver};
-use super::sending::{ColdkeyArgs, Sender};
-use crate::cli::common::address::{coldkey, own_hotkey};
+use crate::cli::Global;
+use crate::cli::common::address::coldkey;
 use crate::cli::exit::Failure;
-use crate::cli::{Global, output};
-
-/// Arguments shared by the commands that move stake.
-#[derive(Debug, Args)]
-pub(crate) struct StakeMove {
-    /// Amount, in units
-    pub(crate) amount: Rao,
-    /// Hotkey that holds the stake: an address, or the name of a local key [default: the only local
-    /// hotkey]
-    #[arg(long, value_name = "ADDRESS")]
-    pub(crate) hotkey: Option<String>,
-    #[command(flatten)]
-    pub(crate) sign: ColdkeyArgs,
-}
-
-/// Stake part of a coldkey's balance on one of its validators.
-#[derive(Debug, Args)]
-#[command(after_help = "\
-The amount leaves the balance immediately and becomes stake at the end of an epoch. If more than a
-tenth of the committee's stake is queued, each epoch moves a proportional part of every request.
-
-With committee.entry_limit, a validator that is not a founder must stay below a third of the stake,
-and any excess returns to your balance.
-
-Examples:
-  ganglion stake 12.5
-  ganglion stake 12.5 --hotkey v1 --coldkey treasury --dry-run")]
-pub(crate) struct StakeArgs {
-    #[command(flatten)]
-    stake: StakeMove,
-}
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::receiver::{ConfirmArgs, Receiver};
+use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
+use crate::cli::steps::signing::staking::{StakeMove, warn_of_fee};
 
 /// Move stake back to the balance of its coldkey.
 #[derive(Debug, Args)]
@@ -79,44 +49,8 @@ pub(crate) struct TransferArgs {
     sign: ColdkeyArgs,
 }
 
-pub(crate) fn stake(global: &Global, args: &StakeArgs) -> Result<(), Failure> {
-    args.stake.send(global, |hotkey, amount| Operation::Stake { hotkey, amount })
-}
-
 pub(crate) fn unstake(global: &Global, args: &UnstakeArgs) -> Result<(), Failure> {
     args.stake.send(global, |hotkey, amount| Operation::Unstake { hotkey, amount })
-}
-
-impl StakeMove {
-    /// Sends the operation, and reports the signer's new balance and stake.
-    pub(crate) fn send(
-        &self,
-        global: &Global,
-        operation: impl FnOnce(Hotkey, Rao) -> Operation,
-    ) -> Result<(), Failure> {
-        let hotkey = own_hotkey(global, self.hotkey.as_deref())?;
-        let sender = Sender::new(global, &self.sign.send)?;
-        let signer = sender.coldkey(&self.sign.coldkey(global))?;
-        let operation = operation(hotkey, self.amount);
-        super::seats::warn_of_stake(&sender.client, &operation);
-        if matches!(operation, Operation::Stake { .. } | Operation::Delegate { .. }) {
-            warn_of_fee(&sender.client, "your first stake on a hotkey");
-        }
-        sender.send(&signer, operation, |sender| {
-            balances::of(&sender.client, &signer.coldkey, Some(&hotkey.to_string()))
-        })
-    }
-}
-
-/// Warns if the ledger is so large that opening an entry burns a fee.
-fn warn_of_fee(client: &Client, opening: &str) {
-    let fee = client.ledger().ok().and_then(|all| all.opening_fee_rao);
-    if let Some(fee) = fee.filter(|fee| fee.0 > 0) {
-        output::note(&format!(
-            "Warning: the ledger is large, so about {} units of {opening} are burned.",
-            Rao::new(fee.0)
-        ));
-    }
 }
 
 pub(crate) fn transfer(global: &Global, args: &TransferArgs) -> Result<(), Failure> {

@@ -5,13 +5,13 @@ use ganglion_api::states::NodeRole;
 use ganglion_types::{Operation, Role};
 use serde_json::json;
 
-use super::balances;
-use super::lead_warning::LeadArgs;
-use super::role::{self, RoleFlag, SeedArgs};
-use super::sending::{SendArgs, Sender};
 use crate::cli::Global;
 use crate::cli::common::address::given_or_only;
 use crate::cli::exit::Failure;
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::lead_warning::LeadArgs;
+use crate::cli::steps::signing::role::{self, RoleFlag, SeedArgs};
+use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::keys::{KeyKind, KeyPair};
 
 /// Change a hotkey's role, or give a validator a new task-seed chain.

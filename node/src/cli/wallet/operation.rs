@@ -8,16 +8,16 @@ use ganglion_base::text;
 use ganglion_types::ItemId;
 use serde_json::json;
 
-use super::describe::operation_text;
-use super::journal::{Entry, Journal};
-use super::lead_warning::{self, LeadArgs};
-use super::sending::check;
-use super::signed::Signed;
-use super::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use crate::api::types::{OpStatus, Status};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
+use crate::cli::steps::signing::describe::operation_text;
+use crate::cli::steps::signing::journal::{Entry, Journal};
+use crate::cli::steps::signing::lead_warning::{self, LeadArgs};
+use crate::cli::steps::signing::sending::check;
+use crate::cli::steps::signing::signed::Signed;
+use crate::cli::steps::signing::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use crate::cli::{Global, output};
 
 /// Show whether a signed operation (a transaction) took effect.

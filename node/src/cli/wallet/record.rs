@@ -5,16 +5,18 @@ use comfy_table::Cell;
 use ganglion_api::submissions::Records;
 use ganglion_base::diagnostics::Code;
 use ganglion_types::Operation;
-use ganglion_types::extensions::{RECORD_VALUE_BYTES, is_record_name};
+use ganglion_types::extensions::RECORD_VALUE_BYTES;
 use serde_json::json;
 
-use super::balances;
-use super::sending::{SendArgs, Sender};
 use crate::api::Client;
 use crate::cli::common::address::participant;
-use crate::cli::common::api::{ApiArgs, Rows, short};
+use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::names::checked_name;
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::{Global, output};
 
 #[derive(Debug, Subcommand)]
@@ -58,12 +60,6 @@ pub(crate) struct RecordArgs {
     hotkey: Option<String>,
     #[command(flatten)]
     send: SendArgs,
-}
-
-pub(crate) fn checked_name(text: &str) -> Result<String, &'static str> {
-    is_record_name(text)
-        .then(|| text.into())
-        .ok_or("must be 1 to 32 characters from a-z, 0-9, _, . and -")
 }
 
 fn checked_value(text: &str) -> Result<String, String> {

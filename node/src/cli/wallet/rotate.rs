@@ -2,14 +2,14 @@
 
 use clap::Args;
 use ganglion_api::states::NodeRole;
-use ganglion_types::{Hotkey, Operation, Role};
+use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
 
-use super::balances;
-use super::consent::{self, ConsentArgs, Consenter};
-use super::sending::{ColdkeyArgs, Sender};
 use crate::cli::common::api::hotkey;
 use crate::cli::exit::Failure;
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::consent::{self, ConsentArgs, Consenter};
+use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
 use crate::cli::{Global, output};
 
 /// Replace a uid's hotkey, keeping its stake, weights and other state.

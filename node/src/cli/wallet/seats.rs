@@ -1,18 +1,17 @@
 //! `ganglion admit` and `restake`, and the warning about stake that will be refunded.
 
 use clap::{Args, ValueEnum};
-use ganglion_api::seats::{SeatRow, Seats};
 use ganglion_base::diagnostics::Code;
-use ganglion_types::{Hotkey, Operation, Rao};
+use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
 
-use super::balances;
-use super::sending::{ColdkeyArgs, Sender};
 use crate::api::Client;
 use crate::cli::common::address::own_hotkey;
-use crate::cli::common::api::{hotkey, units};
+use crate::cli::common::api::hotkey;
 use crate::cli::exit::Failure;
-use crate::cli::inspect::seats::approved;
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
+use crate::cli::steps::voting::admission::send_admission;
 use crate::cli::{Global, output};
 
 /// Approve the admission of a validator.
@@ -73,28 +72,6 @@ pub(crate) fn admit(global: &Global, args: &AdmitArgs) -> Result<(), Failure> {
     send_admission(global, &args.sign, hotkey)
 }
 
-pub(crate) fn send_admission(
-    global: &Global,
-    sign: &ColdkeyArgs,
-    hotkey: Hotkey,
-) -> Result<(), Failure> {
-    let sender = Sender::new(global, &sign.send)?;
-    let signer = sender.coldkey(&sign.coldkey(global))?;
-    sender.send(&signer, Operation::Admit { hotkey }, |sender| {
-        let seats = sender.client.seats()?;
-        let row = row_of(&seats, &hotkey);
-        let text = match row {
-            Some(row) if row.admitted => "The validator is admitted and can receive stake.".into(),
-            Some(row) => format!(
-                "{} of the committee's stake approve; more than two thirds are needed.",
-                approved(&seats, row)
-            ),
-            None => "The hotkey is no longer a validator.".to_owned(),
-        };
-        Ok(balances::summary(text, "admitted", json!(row.is_some_and(|row| row.admitted))))
-    })
-}
-
 fn validator_at(client: &Client, uid: u16) -> Result<Hotkey, Failure> {
     let seats = client.seats()?;
     let Some(row) = seats.seats.iter().find(|row| row.uid == uid) else {
@@ -118,57 +95,4 @@ pub(crate) fn restake(global: &Global, args: &RestakeArgs) -> Result<(), Failure
         let text = format!("From the next epoch on, the validator's pay becomes {form}.");
         Ok(balances::summary(text, "restakes", json!(on)))
     })
-}
-
-/// Why stake on a hotkey earns nothing even with `more` rao; `None` if it earns, or will with the
-/// next cut.
-pub(super) fn why_idle(seats: &Seats, hotkey: &str, more: u64) -> Option<String> {
-    let Some(row) = seats.seats.iter().find(|row| row.hotkey == hotkey) else {
-        return Some("it is not a validator".into());
-    };
-    let stake = row.stake_rao.0.saturating_add(more);
-    let larger = seats.seats.iter().filter(|other| other.seated && other.stake_rao.0 >= stake);
-    let is_outranked = larger.count() >= usize::from(seats.max_validators);
-    if row.absent {
-        Some("it has no seat, because its node is absent".into())
-    } else if stake < seats.stake_threshold_rao.0 {
-        let threshold = units(seats.stake_threshold_rao);
-        Some(format!("it has no seat below the stake threshold of {threshold} units"))
-    } else if !row.seated && is_outranked {
-        Some("it has no seat, because all of them go to validators with more stake".into())
-    } else {
-        None
-    }
-}
-
-/// Warns if what an operation stakes will earn nothing, or a part of it will be refunded.
-pub(super) fn warn_of_stake(client: &Client, operation: &Operation) {
-    let (Operation::Stake { hotkey, amount } | Operation::Delegate { hotkey, amount }) = operation
-    else {
-        return;
-    };
-    let Ok(seats) = client.seats() else { return };
-    let row = row_of(&seats, hotkey);
-    if row.is_some_and(|row| row.admitted)
-        && let Some(why) = why_idle(&seats, &hotkey.to_string(), amount.get())
-    {
-        output::note(&format!(
-            "Warning: stake on this validator earns nothing for now: {why}. Taking it back takes the \
-             unbonding period."
-        ));
-    }
-    let capacity = row.and_then(|row| row.room_rao);
-    if let Some(capacity) = capacity.filter(|capacity| capacity.0 < amount.get()) {
-        output::note(&format!(
-            "Warning: only {} units fit, because a new validator must stay below a third of the \
-             committee's stake. About {} will return to the balance.",
-            units(capacity),
-            Rao::new(amount.get() - capacity.0)
-        ));
-    }
-}
-
-fn row_of<'a>(seats: &'a Seats, hotkey: &Hotkey) -> Option<&'a SeatRow> {
-    let hotkey = hotkey.to_string();
-    seats.seats.iter().find(|row| row.hotkey == hotkey)
 }

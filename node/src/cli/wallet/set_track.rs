@@ -1,13 +1,11 @@
 //! `ganglion set-track`: moves a miner to another track.
 
 use clap::Args;
-use ganglion_types::{Hotkey, Operation};
 
-use super::balances;
-use super::lead_warning::LeadArgs;
-use super::sending::{SendArgs, Sender, Signer};
 use crate::cli::exit::Failure;
-use crate::cli::subnet::tracks;
+use crate::cli::steps::registering::track::ensure;
+use crate::cli::steps::signing::lead_warning::LeadArgs;
+use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::{Global, output};
 
 /// Move a miner to another track.
@@ -45,35 +43,4 @@ pub(crate) fn run(global: &Global, args: &SetTrackArgs) -> Result<(), Failure> {
         return output::print_json(&unchanged);
     }
     output::print(&format!("The miner is already on the track {}.\n", args.track))
-}
-
-/// Moves the signer to a track. Returns `false` if it is there already.
-pub(crate) fn ensure(sender: &Sender<'_>, signer: &Signer, name: &str) -> Result<bool, Failure> {
-    tracks::require_active(&tracks::in_force(&sender.client)?, name)?;
-    let miner = sender.member(&Hotkey::new(signer.public))?;
-    let report = sender.client.tracks()?;
-
-    if let Some(old) = report.tracks.iter().find(|track| track.uids.contains(&miner.uid)) {
-        if old.rule.name == name {
-            return Ok(false);
-        }
-        // A newcomer has nothing to lose yet.
-        if old.rule.share_ppm > 0 && miner.registered_at < report.epoch {
-            let lead = if old.leader_uid == Some(miner.uid) { "its lead, " } else { "" };
-            output::note(&format!(
-                "Warning: by leaving {}, the miner loses {lead}its scores and any queued \
-                 submission. Coming back does not restore them.",
-                ganglion_base::text::line(&old.rule.name)
-            ));
-        }
-    }
-
-    let coming = tracks::decided(&sender.client, &sender.client.revisions()?)?;
-    if tracks::require_active(&coming, name).is_err() {
-        output::note(&format!("Warning: a decided revision will retire the track {name}."));
-    }
-
-    let operation = Operation::SetTrack { track: name.into() };
-    sender.send(signer, operation, |_| Ok(balances::summary("", "track", name.into())))?;
-    Ok(true)
 }

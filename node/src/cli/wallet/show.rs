@@ -7,17 +7,18 @@ use ganglion_api::states::NodeRole;
 use ganglion_api::types::Amount;
 use ganglion_base::diagnostics::Code;
 
-use super::describe::percent;
-use super::receiver::hotkey_role;
 use crate::api::account_history::Earnings;
 use crate::api::types::Account;
 use crate::cli::common::address::coldkey_or_default;
-use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, short_units, units, with_hint};
+use crate::cli::common::api::{ApiArgs, coldkey, short, with_hint};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, short_units, units};
 use crate::cli::exit::Failure;
-use crate::cli::inspect::registry::units_note;
-use crate::cli::prize::pay::Pay;
+use crate::cli::steps::prizes::pay::Pay;
+use crate::cli::steps::signing::describe::percent;
+use crate::cli::steps::signing::receiver::hotkey_role;
+use crate::cli::steps::subnet::external::units_note;
 use crate::cli::{Global, output};
 use crate::units::show_ms;
 
@@ -114,7 +115,7 @@ fn idle_stake(account: &Account, seats: &Seats) -> String {
     let own = account.participants.iter().map(|row| (row.uid, &row.hotkey, row.own_stake()));
     let delegated = account.delegations.iter().map(|row| (row.uid, &row.hotkey, row.amount_rao));
     let warning = |(uid, hotkey, amount): (u16, &String, Amount)| {
-        let why = super::seats::why_idle(seats, hotkey, 0)?;
+        let why = crate::cli::steps::voting::admission::why_idle(seats, hotkey, 0)?;
         Some(format!(
             "\nWarning: the stake of {} units on uid {uid} earns nothing: {why}.\n",
             units(amount)

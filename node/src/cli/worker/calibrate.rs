@@ -10,8 +10,8 @@ use ganglion_openai::SET_MODEL_ADVICE;
 use serde_json::{Value, json};
 
 use crate::api::params_json;
-use crate::cli::common::api::Rows;
 use crate::cli::common::progress::ProgressLine;
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::manifest::params::Assignment;

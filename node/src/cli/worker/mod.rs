@@ -1,12 +1,11 @@
 //! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
 mod calibrate;
-pub(crate) mod plan;
 mod project;
 pub(crate) mod self_test;
 pub(crate) mod submission;
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
@@ -18,21 +17,20 @@ use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
 use ganglion_worker::{Answer, Program, Role, WorkerHandle, WorkerInfo};
 use serde_json::json;
 
-use self::plan::RoundArgs;
 use self::project::TestedProject;
 use self::submission::SubmissionArgs;
+use super::steps::joining::self_test::SelfTestArgs;
+use super::steps::project::joined::Joined;
+use super::steps::project::rounds::RoundArgs;
+use super::steps::project::stopping::until_stopped;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::dev::joined::Joined;
 use crate::cli::dev::{self, DevArgs};
 use crate::cli::exit::Failure;
-use crate::cli::{Global, output, signals};
+use crate::cli::{Global, output};
 use crate::models::{self, DEFAULT_PACK};
 
 /// A fixed seed, so that every check uses the same images and results are comparable.
 const CHECK_SEED: [u8; 32] = *b"ganglion worker check, seed one.";
-/// Time to end the workers after a signal.
-const STOP_GRACE: Duration = Duration::from_secs(2);
-
 /// Check a model before it mines, or run a built-in worker.
 #[derive(Debug, Args)]
 // With `args_conflicts_with_subcommands`, `worker --json list` would take `list` for a worker's name.
@@ -111,7 +109,7 @@ Examples:
   ganglion worker check digits-knn")]
     Check(Box<CheckArgs>),
     Calibrate(Box<calibrate::CalibrateArgs>),
-    SelfTest(Box<self_test::SelfTestArgs>),
+    SelfTest(Box<SelfTestArgs>),
 }
 
 #[derive(Debug, Args)]
@@ -151,24 +149,6 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
         }
         (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker name was given")),
     }
-}
-
-/// Runs `check` to completion. On a signal, kills the workers and then exits the process.
-pub(crate) fn until_stopped(
-    check: impl Future<Output = Result<(), Failure>>,
-) -> Result<(), Failure> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(anyhow::Error::new)?;
-    let stop = signals::intercept(STOP_GRACE);
-    let outcome = runtime.block_on(async {
-        tokio::select! {
-            checked = check => Ok(checked),
-            signal = stop.requested() => Err(signal),
-        }
-    });
-    // This kills the workers.
-    drop(runtime);
-    outcome.unwrap_or_else(|signal| signal.exit())
 }
 
 fn list(global: &Global) -> Result<(), Failure> {

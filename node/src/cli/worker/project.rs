@@ -14,7 +14,7 @@ use ganglion_worker::Program;
 
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::cli::subnet::tested::{Tested, is_downloaded};
+use crate::cli::steps::project::tested::{Tested, is_downloaded};
 use crate::cli::{Global, output};
 
 /// The failures of a worker and of a runner that do not start.

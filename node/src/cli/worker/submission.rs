@@ -1,6 +1,5 @@
 //! `worker check --submission`: evaluates a competition's submission as validators do.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -11,13 +10,13 @@ use ganglion_play::{Comparison, Contestant, Plan, compare, evaluate};
 use ganglion_sandbox::{Sandbox, Settings};
 
 use super::CheckArgs;
-use super::plan::command_words;
 use super::project::TestedProject;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::dev::joined::Joined;
-use crate::cli::dev::rival::{Leaders, RivalArgs};
 use crate::cli::exit::Failure;
+use crate::cli::steps::project::joined::Joined;
+use crate::cli::steps::project::rival::{Leaders, RivalArgs};
+use crate::cli::steps::project::rounds::command_words;
 use crate::cli::{Global, output};
 
 /// Flags of a check that evaluates a submission.
@@ -145,39 +144,6 @@ impl Entry<'_> {
         progress.clear();
         Ok((outcome, compared))
     }
-}
-
-/// Runs one round of a packed entry in the competition of the selected node. It asks nothing,
-/// and returns `None` if the subnet's code is not allowed or lacks a validator or a runner.
-pub(crate) async fn play_one_round(
-    global: &Global,
-    api: &ApiArgs,
-    archive: &File,
-    track: Option<&str>,
-) -> Result<Option<Contestant>, Failure> {
-    let Some(mut node) = Joined::competition(global, api) else { return Ok(None) };
-    if !node.is_allowed()? {
-        return Ok(None);
-    }
-
-    let track = track.map(str::to_owned).or_else(|| node.track());
-    let mut plan = Plan::of(&node.manifest, track.as_deref());
-    let mut settings =
-        Settings { private: vec![global.home().path().to_owned()], ..Settings::default() };
-    let packaged = node.complete(global, &mut plan, &mut settings).await?;
-    settings.scorer = expand_home(&plan.validator.command)?;
-    if settings.scorer.is_empty() || (settings.runner.is_empty() && packaged.is_none()) {
-        return Ok(None);
-    }
-    let sandbox = packaged.unwrap_or_else(|| Sandbox::new(settings));
-
-    let temporary = scratch()?;
-    let mut entry = Contestant::of_archive(archive, temporary.path().join("submission"), &plan)?;
-    if !entry.has_failed() {
-        let all = std::slice::from_mut(&mut entry);
-        evaluate(&mut plan, &sandbox, all, &mut ProgressLine::new()).await?;
-    }
-    Ok(Some(entry))
 }
 
 fn missing(flag: &str) -> Failure {

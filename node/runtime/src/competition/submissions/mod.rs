@@ -83,8 +83,11 @@ impl MachineProblem {
 pub struct Options {
     /// The setting `submission_quota` in bytes; `None` means `auto`.
     pub quota: Option<u64>,
+    /// The setting of that name.
     pub host_leader: bool,
+    /// The setting of that name.
     pub host_track: Option<String>,
+    /// The setting of that name.
     pub offer_leader: bool,
 }
 

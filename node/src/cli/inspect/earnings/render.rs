@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::statement::Statement;
 use crate::api::types::Amount;
-use crate::cli::common::api::{Rows, units};
+use crate::cli::common::tables::{Rows, units};
 
 fn note_of<'a>(statement: &'a Statement, row: &StatementRow) -> Option<&'a Note> {
     statement.payees.as_ref()?.get(&row.coldkey)

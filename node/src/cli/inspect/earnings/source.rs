@@ -19,7 +19,7 @@ use crate::api::Client;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::epoch::audit::{REQUEST_TIMEOUT, StoppedNode};
-use crate::cli::wallet::payee::known_notes;
+use crate::cli::steps::prizes::payee::known_notes;
 use crate::node::NodeError;
 
 pub(super) enum Source<'a> {

@@ -20,8 +20,9 @@ use serde_json::{Value, json};
 
 use crate::api::Client;
 use crate::api::types::{ReplayReport, RowReport};
-use crate::cli::common::api::{ApiArgs, Rows, short_hash, with_hint};
+use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::common::stopped_node::open_store;
+use crate::cli::common::tables::{Rows, short_hash};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::MANIFEST_NAME;

@@ -15,10 +15,9 @@ use crate::api::Explanation;
 use crate::api::competition::PayoutOutcome;
 use crate::api::history::EpochCut;
 use crate::api::types::{Amount, EpochDetail, EpochSummary};
-use crate::cli::common::api::{
-    ApiArgs, Rows, share, short, short_hash, short_units, units, with_hint,
-};
+use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::tables::{Rows, share, short_hash, short_units, units, wrapped};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_time;
@@ -222,26 +221,6 @@ fn explanation_text(explanation: &Explanation) -> String {
         text.push_str(&wrapped(paragraph));
         text.push('\n');
     }
-    text
-}
-
-/// Word-wraps a paragraph at 100 characters, with a hanging indent.
-pub(crate) fn wrapped(paragraph: &str) -> String {
-    let mut text = String::new();
-    let mut width = 0;
-    for word in paragraph.split(' ') {
-        let length = word.chars().count();
-        if width > 0 && width + 1 + length > 100 {
-            text.push_str("\n  ");
-            width = 2;
-        } else if width > 0 {
-            text.push(' ');
-            width += 1;
-        }
-        text.push_str(word);
-        width += length;
-    }
-    text.push('\n');
     text
 }
 

@@ -84,7 +84,7 @@ pub(crate) fn answering(subnet: SubnetId, addresses: &[String]) -> Result<Vec<St
         is_listed: false,
         ..p2p::Config::new(SigningKey::from_bytes(&secret), subnet)
     };
-    crate::cli::operate::run::runtime()?.block_on(async {
+    crate::cli::common::runtime::runtime()?.block_on(async {
         let (network, _events) = p2p::start(settings).await.map_err(NodeError::from)?;
         // `agent` is set once a peer has identified this subnet.
         let identified = || -> BTreeMap<String, Vec<String>> {

@@ -13,14 +13,11 @@ use ganglion_storage::{
 use ganglion_types::Hotkey;
 use serde_json::{Value, json};
 
-use crate::api::types::Status;
-use crate::api::{Client, reachable};
-use crate::cli::common::api::Rows;
-use crate::cli::common::stopped_node::NodeArgs;
+use crate::cli::common::stopped_node::{NodeArgs, status};
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::http;
 use crate::node::NodeError;
 use crate::stopped::hotkey;
 use crate::units::show_bytes;
@@ -78,15 +75,6 @@ fn read_tables(config: &Config, subnet: [u8; 32]) -> TableStatus {
     let waits = waits_for_peer(&config.data_dir, subnet).unwrap_or(false);
     let signing = waits.then(|| "a validator waits until a peer confirms its last epoch".into());
     TableStatus { schema, epoch, signing, problem }
-}
-
-/// The status of the node with these settings, if it is running and responds.
-pub(crate) fn status(config: &Config) -> Option<Status> {
-    let address = match config.api.port() {
-        0 => http::announced(&config.data_dir),
-        _ => Some(config.api),
-    };
-    Client::new(&reachable(address?).to_string()).ok()?.status().ok()
 }
 
 fn query_node(config: &Config) -> TableStatus {

@@ -9,7 +9,8 @@ use clap::Args;
 use comfy_table::Cell;
 
 use self::input::{parse_json, parse_pairs, read};
-use crate::cli::common::api::{ApiArgs, Rows};
+use crate::cli::common::api::ApiArgs;
+use crate::cli::common::tables::Rows;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 

@@ -1,7 +1,7 @@
 //! `ganglion subnet relaunch`, `verify-successor` and `switch`: continue a halted subnet as a new one
 //! (`docs/spec/relaunch.md`).
 
-mod report;
+pub(crate) mod report;
 pub(crate) mod switch;
 
 use std::collections::BTreeSet;
@@ -12,17 +12,18 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::files::{self, Access, shell_word};
 use ganglion_consensus::ledger::{RelaunchError, State};
 use ganglion_types::{Hotkey, Uid};
-use serde_json::json;
 
-pub(super) use self::report::{show, show_json};
+use crate::cli::Global;
 use crate::cli::common::address;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
-use crate::cli::{Global, output};
+use crate::cli::steps::joining::switching;
 use crate::relaunch::parent::Parent;
 use crate::relaunch::{load, verify};
 use crate::{manifest, units};
+
+pub(super) use crate::cli::steps::joining::switching::{show, show_json};
 
 /// Write the manifest of a halted subnet's successor
 #[derive(Debug, Args)]
@@ -109,14 +110,14 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
         })?;
     }
 
-    super::safety::note(&successor, "");
+    crate::cli::steps::subnet::safety::note(&successor, "");
     let warnings = parent.warnings(&successor);
     let switch = format!("ganglion subnet switch {} {}", shell_word(&shown), args.node.flag());
     let next = format!(
         "\nWrote {shown}. Next, move this node, which prints an invitation to post:\n  {switch}\n\
          The other operators run `ganglion join` with that invitation, or the two commands that you ran.\n"
     );
-    let report = report::Report { parent: state, successor: &successor, warnings };
+    let report = switching::Report { parent: state, successor: &successor, warnings };
     report.print(global, "ganglion/relaunch/1", &args.out, &next)
 }
 
@@ -125,12 +126,12 @@ pub(super) fn verify_successor(global: &Global, args: &VerifyArgs) -> Result<(),
     let (config, manifest) = args.node.resolve(global)?;
     let parent = Parent::read(&config, &manifest, &mut Meter::new())?;
     verify(&parent.state, &successor)?;
-    super::safety::note(&successor, "");
+    crate::cli::steps::subnet::safety::note(&successor, "");
     let mut warnings = parent.warnings(&successor);
     warnings.extend(
         parent.liveness_evidence().map(|liveness_evidence| format!("{liveness_evidence}.")),
     );
-    let report = report::Report { parent: &parent.state, successor: &successor, warnings };
+    let report = switching::Report { parent: &parent.state, successor: &successor, warnings };
     let verdict = "\nThe manifest continues this node's last certified state.\n";
     report.print(global, "ganglion/successor-check/1", &args.file, verdict)
 }
@@ -171,15 +172,4 @@ fn validator(global: &Global, state: &State, text: &str) -> Result<Hotkey, Failu
     };
     let vacant = || Failure::input(Code::NO_SUCCESSOR, format!("no participant has uid {uid}"));
     state.participant(uid).map(|participant| participant.hotkey).ok_or_else(vacant)
-}
-
-/// Prints `value` with `--json`, and `text` otherwise.
-fn print(
-    global: &Global,
-    schema: &str,
-    mut value: serde_json::Value,
-    text: &str,
-) -> Result<(), Failure> {
-    value["schema"] = json!(schema);
-    if global.json { output::print_json(&value) } else { output::print(text) }
 }

@@ -1,31 +1,25 @@
 //! `ganglion subnet switch`: moves a node from a halted subnet to its successor.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_base::diagnostics::Code;
 use ganglion_base::pause;
-use ganglion_types::{Manifest, Role};
+use ganglion_types::Manifest;
 use serde_json::json;
 
-use super::report::Report;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
-use crate::cli::operate::run;
+use crate::cli::steps::joining::switching::{PAUSE, Plan, is_serving};
+use crate::cli::steps::running::serve;
 use crate::cli::{Global, output};
-use crate::config::{Config, Relaunched};
+use crate::config::Relaunched;
 use crate::relaunch::handover::{self, Request};
-use crate::relaunch::parent::{self, Parent};
+use crate::relaunch::parent;
 
-/// Time for a node to stop, check the successor and start again.
-const RESTART_WAIT: Duration = Duration::from_secs(120);
 /// How long to wait for a started node to learn its addresses and produce an invitation.
 const INVITATION_WAIT: Duration = Duration::from_secs(5);
-const PAUSE: Duration = Duration::from_millis(200);
-
 /// Move a node from a halted subnet to its successor, and run it
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -55,78 +49,6 @@ pub(crate) struct SwitchArgs {
     node: NodeArgs,
 }
 
-/// A verified switch to a successor that has not been executed yet.
-pub(crate) struct Plan<'a> {
-    config: &'a Config,
-    successor: &'a Manifest,
-    request: Request,
-    /// A description of the switch, shown to the operator first.
-    pub(crate) summary: String,
-}
-
-impl<'a> Plan<'a> {
-    /// Checks `successor` against the node of `config`, whose manifest is `parent`.
-    pub(crate) fn check(
-        config: &'a Config,
-        (parent, successor): (&Arc<Manifest>, &'a Manifest),
-        mut request: Request,
-        force: bool,
-    ) -> Result<Self, Failure> {
-        handover::refuse_parent(&config.data_dir)?;
-        request.subnet = successor.subnet_id().to_hex();
-        let parent = Parent::read(config, parent, &mut Meter::new())?;
-        let summary = if request.verify(&parent.state, successor)? {
-            if !force {
-                parent.require_halted()?;
-            }
-            Report { parent: &parent.state, successor, warnings: parent.warnings(successor) }.text()
-        } else {
-            "WARNING: the successor's ledger was not checked: this node has another last cut.\n"
-                .into()
-        };
-        Ok(Self { config, successor, request, summary })
-    }
-
-    /// Like [`Self::check`], for a successor that only an invitation names. A node that does not
-    /// validate may follow it although it was away at the parent's end, but entrusts nothing to it.
-    pub(crate) fn check_invited(
-        config: &'a Config,
-        (parent, successor): (&Arc<Manifest>, &'a Manifest),
-        peers: Vec<String>,
-    ) -> Result<Self, Failure> {
-        let state = Parent::read(config, parent, &mut Meter::new())?.state;
-        let hotkey = crate::stopped::hotkey(config)?;
-        let before = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
-        let after = successor.participants.iter().find(|entry| entry.hotkey == hotkey);
-        let roles = [before.map(|it| it.role), after.map(|it| it.role)];
-
-        let is_behind = successor.succession().is_some_and(|it| it.epoch > state.epoch());
-        let is_untrusted = is_behind && !roles.contains(&Some(Role::Validator));
-        let request =
-            Request { peers, unverified: is_untrusted, is_untrusted, ..Request::default() };
-        Self::check(config, (parent, successor), request, false)
-    }
-
-    /// Whether the node could not verify the successor.
-    pub(crate) const fn is_untrusted(&self) -> bool {
-        self.request.is_untrusted
-    }
-
-    /// Executes the switch. Returns whether the node was running, in which case it has restarted.
-    pub(crate) fn execute(&self) -> Result<bool, Failure> {
-        let dir = &self.config.data_dir;
-        self.request.write(dir, self.successor)?;
-        if !parent::is_running(dir) {
-            return handover::complete(self.config, &mut Meter::new()).map(|()| false);
-        }
-        output::note(
-            "The running node is restarting as the successor's. If it asked for its hotkey's password \
-             when it started, it now asks again in its own terminal.",
-        );
-        wait_until_running(dir, &self.request.subnet).map(|()| true)
-    }
-}
-
 pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<(), Failure> {
     let mut successor = super::load(&args.file)?;
     let (config, _) = args.node.resolve(global)?;
@@ -152,7 +74,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         is_running = plan.execute()?;
     }
 
-    crate::cli::subnet::safety::note(&successor, "");
+    crate::cli::steps::subnet::safety::note(&successor, "");
     let parent =
         successor.succession().map(|succession| handover::parent_dir(&dir, &succession.subnet));
     let is_service = crate::last_run::applies(&args.node.settings(), &global.home())
@@ -179,7 +101,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
                 }
             }
         });
-        let result = run::run(global, &run::RunArgs::of(args.node.settings()));
+        let result = serve::run(global, &serve::RunArgs::of(args.node.settings()));
         drop(ended);
         result
     })
@@ -216,33 +138,8 @@ impl Moved {
             "running": is_running,
             "invitation": invitation,
         });
-        super::print(global, "ganglion/switch/1", value, &text)
+        crate::cli::steps::joining::switching::print(global, "ganglion/switch/1", value, &text)
     }
-}
-
-/// Returns whether a node of `subnet` answers in this data directory.
-fn is_serving(dir: &Path, subnet: &str) -> bool {
-    let status = || parent::client(dir).ok()?.status().ok();
-    status().is_some_and(|status| status.subnet == subnet)
-}
-
-fn wait_until_running(dir: &Path, subnet: &str) -> Result<(), Failure> {
-    let began = Instant::now();
-    while !is_serving(dir, subnet) {
-        if let Some(reason) = handover::rejection(dir) {
-            let reason = reason.lines().next().unwrap_or_default().to_owned();
-            let message = format!("the node stays with the parent: {reason}");
-            return Err(Failure::check(Code::SUCCESSOR_MISMATCH, message));
-        }
-        if began.elapsed() > RESTART_WAIT {
-            let message = "the node has not restarted as the successor's within two minutes";
-            return Err(Failure::environment(Code::SUCCESSOR_MOVE, message).with_hint(
-                "Read the node's log, and restart it with this release: it then completes the move.",
-            ));
-        }
-        pause(PAUSE);
-    }
-    Ok(())
 }
 
 fn invitation(dir: &Path) -> Option<String> {

@@ -25,21 +25,19 @@ use ganglion_types::{Hotkey, Role};
 
 use self::report::Report;
 use self::steps::Linker;
-use super::lead_warning::LeadArgs;
-use super::role::{RoleFlag, SeedArgs};
-use super::sending::{SendArgs, Sender, after_success};
 use crate::api::Client;
-use crate::api::links::{LinkRow, Links};
+use crate::api::links::LinkRow;
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
+use crate::cli::common::password::PasswordArgs;
 use crate::cli::exit::Failure;
-use crate::cli::inspect::registry::followed;
-use crate::cli::keys::PasswordArgs;
+use crate::cli::steps::signing::lead_warning::LeadArgs;
+use crate::cli::steps::signing::role::{RoleFlag, SeedArgs};
+use crate::cli::steps::signing::sending::{SendArgs, Sender, after_success};
+use crate::cli::steps::subnet::external::{fetch, followed};
 use crate::cli::{Global, output};
 use crate::keys::{KeyKind, PasswordSource, Prompt};
-
-pub(crate) use report::table;
 
 /// Let a node's key act for the hotkey of a Bittensor wallet, or list the links.
 #[derive(Debug, Args)]
@@ -185,11 +183,6 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
     let link = after_success(link_of(&sender.client, &hotkey)).flatten();
     let row = link.as_ref().and_then(|link| link.uid).and_then(|_| sender.member(&key).ok());
     report.print(global, link.as_ref(), row.as_ref().map(|row| row.role.name()))
-}
-
-/// Fetches all links of the node's subnet.
-pub(crate) fn fetch(client: &Client) -> Result<Links, Failure> {
-    Ok(client.links()?)
 }
 
 fn link_of(client: &Client, hotkey: &Hotkey) -> Result<Option<LinkRow>, Failure> {

@@ -1,6 +1,5 @@
 //! Formats the output of `ganglion link`.
 
-use comfy_table::Cell;
 use ganglion_base::text;
 use ganglion_types::{Hotkey, Role};
 use serde_json::json;
@@ -8,10 +7,10 @@ use serde_json::json;
 use super::steps::Sent;
 use crate::api::links::{LinkRow, Links};
 use crate::api::types::{OpCheck, RegistryView};
-use crate::cli::common::api::Rows;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
-use crate::cli::wallet::hints::refusal;
+use crate::cli::steps::signing::hints::refusal;
+use crate::cli::steps::subnet::external::table;
 use crate::cli::{Global, output};
 
 /// The source of a subnet's participants, which determines a link's effect.
@@ -193,21 +192,4 @@ pub(super) fn list(global: &Global, links: &Links) -> Result<(), Failure> {
         (true, false) => "There are no links: the subnet does not set links.enabled.\n".into(),
         (false, _) => table(links),
     })
-}
-
-/// Renders the links in uid order, with ended links last.
-pub(crate) fn table(links: &[LinkRow]) -> String {
-    let mut links: Vec<&LinkRow> = links.iter().collect();
-    links.sort_by_key(|link| (link.uid.is_none(), link.uid));
-    let mut rows = Rows::new(&[">UID", "WALLET HOTKEY", "NODE KEY", ">SINCE", ">CHANGES FROM"]);
-    for link in links {
-        rows.add([
-            Cell::new(link.uid.map_or_default(|uid| uid.to_string())),
-            Cell::new(&link.hotkey),
-            Cell::new(link.key.as_deref().unwrap_or("ended")),
-            Cell::new(link.since),
-            Cell::new(link.changes_from),
-        ]);
-    }
-    rows.render()
 }

@@ -10,12 +10,12 @@ use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp, Role, Signature};
 use crate::api::types::OpCheck;
 use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::cli::wallet::hints::refusal;
-use crate::cli::wallet::journal::Journal;
-use crate::cli::wallet::role::{SeedArgs, draft_tail};
-use crate::cli::wallet::sending::{self, Sender};
-use crate::cli::wallet::signed::Signed;
-use crate::cli::wallet::tracker::{Resolution, Tracker};
+use crate::cli::steps::signing::hints::refusal;
+use crate::cli::steps::signing::journal::Journal;
+use crate::cli::steps::signing::role::{SeedArgs, draft_tail};
+use crate::cli::steps::signing::sending::{self, Sender};
+use crate::cli::steps::signing::signed::Signed;
+use crate::cli::steps::signing::tracker::{Resolution, Tracker};
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// An operation that a node has accepted.

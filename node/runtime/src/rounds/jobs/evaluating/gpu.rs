@@ -10,7 +10,7 @@ use std::time::Duration;
 use ganglion_api::states::NodeRole;
 use ganglion_sandbox::{GpuLease, MachineFault};
 use ganglion_subnet::Incident;
-use ganglion_types::{Competition, Role};
+use ganglion_types::Competition;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::custom_sandbox::SANDBOX_DOWN;

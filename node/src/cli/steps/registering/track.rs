@@ -1,0 +1,40 @@
+//! Moves a miner to another track.
+
+use ganglion_types::{Hotkey, Operation};
+
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::cli::steps::signing::balances;
+use crate::cli::steps::signing::sending::{Sender, Signer};
+use crate::cli::steps::subnet::tracks;
+
+/// Moves the signer to a track. Returns `false` if it is there already.
+pub(crate) fn ensure(sender: &Sender<'_>, signer: &Signer, name: &str) -> Result<bool, Failure> {
+    tracks::require_active(&tracks::in_force(&sender.client)?, name)?;
+    let miner = sender.member(&Hotkey::new(signer.public))?;
+    let report = sender.client.tracks()?;
+
+    if let Some(old) = report.tracks.iter().find(|track| track.uids.contains(&miner.uid)) {
+        if old.rule.name == name {
+            return Ok(false);
+        }
+        // A newcomer has nothing to lose yet.
+        if old.rule.share_ppm > 0 && miner.registered_at < report.epoch {
+            let lead = if old.leader_uid == Some(miner.uid) { "its lead, " } else { "" };
+            output::note(&format!(
+                "Warning: by leaving {}, the miner loses {lead}its scores and any queued \
+                 submission. Coming back does not restore them.",
+                ganglion_base::text::line(&old.rule.name)
+            ));
+        }
+    }
+
+    let coming = tracks::decided(&sender.client, &sender.client.revisions()?)?;
+    if tracks::require_active(&coming, name).is_err() {
+        output::note(&format!("Warning: a decided revision will retire the track {name}."));
+    }
+
+    let operation = Operation::SetTrack { track: name.into() };
+    sender.send(signer, operation, |_| Ok(balances::summary("", "track", name.into())))?;
+    Ok(true)
+}

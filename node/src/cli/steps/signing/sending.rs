@@ -1,0 +1,445 @@
+//! The steps shared by all operations: check, sign, submit, wait and report.
+//!
+//! ```text
+//! draft ──journal──► an interrupted earlier run? ──yes──► follow its operation
+//!                            │ no
+//!       ──/v1/ops/check──► would it succeed? ──no──► error with a hint (--force continues)
+//!                            │ yes          └─ --dry-run: reported, and nothing is signed
+//!              ends a lead? ──yes──► warning, and a question
+//!                            ▼
+//!          key unlocked ──► seal, sign ──/v1/ops──► wait for the cut ──► outcome, new figures
+//!                                   ▲────── nonce taken ──────┘
+//! ```
+//! Checking first avoids spending a nonce, or prompting for a password, on an operation that would fail.
+
+use std::path::PathBuf;
+use std::sync::atomic::AtomicBool;
+
+use clap::Args;
+use ganglion_api::OutcomeKind;
+use ganglion_base::diagnostics::Code;
+use ganglion_base::text;
+use ganglion_types::ids::hex;
+use ganglion_types::{
+    Body, Canonical as _, Coldkey, Hotkey, Item, Operation, RegistryOp, SubnetId,
+};
+use serde_json::{Map, Value, json};
+
+use super::describe::operation_text;
+use super::hints::{coldkey_as_hotkey, refusal};
+use super::journal::{Entry, Journal};
+use super::nonces::{Nonces, valid_until};
+use super::receiver::account;
+use super::signed::Signed;
+use super::tracker::{Decision, Resolution, Tracker};
+use crate::api::Client;
+use crate::api::types::{Account, MetagraphRow, OpCheck, Status, SubmitOp};
+use crate::cli::common::address::{coldkey_or_default, local_key};
+use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::common::clock::EpochClock;
+use crate::cli::common::freshness::Freshness;
+use crate::cli::common::key_cache;
+use crate::cli::common::password::PasswordArgs;
+use crate::cli::common::syncing::synced_status;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::keys::{KeyKind, KeyPair};
+
+/// Maximum times to sign an operation while other operations keep taking its nonce.
+const SIGNINGS_MAX: u32 = 32;
+/// Flags shared by all commands that send an operation.
+#[derive(Debug, Args)]
+pub(crate) struct SendArgs {
+    #[command(flatten)]
+    pub(crate) api: ApiArgs,
+    /// Check the operation (transaction) without signing it; show which rule fails, if any, and
+    /// when it will pass
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Send the operation even if the check fails; this uses up its nonce
+    #[arg(long, conflicts_with = "dry_run")]
+    pub(crate) force: bool,
+    /// Print the operation's id and do not wait for the cut (block); `ganglion operation ID` shows
+    /// the outcome
+    #[arg(long)]
+    pub(crate) no_wait: bool,
+    /// Nonce of the operation [default: the signer's next free nonce]
+    #[arg(long, value_name = "NUMBER")]
+    pub(crate) nonce: Option<u64>,
+    #[command(flatten)]
+    pub(crate) password: PasswordArgs,
+}
+
+/// Flags of commands that sign with a coldkey.
+#[derive(Debug, Args)]
+pub(crate) struct ColdkeyArgs {
+    /// Coldkey that signs: the name of a local key, or the path of its file [default: the only local
+    /// coldkey, or else the one named default]
+    #[arg(long, value_name = "NAME")]
+    coldkey: Option<String>,
+    #[command(flatten)]
+    pub(crate) send: SendArgs,
+}
+
+impl ColdkeyArgs {
+    /// Returns the name of the coldkey that signs.
+    pub(crate) fn coldkey(&self, global: &Global) -> String {
+        coldkey_or_default(global, self.coldkey.as_deref())
+    }
+}
+
+/// The key that signs, found but not unlocked.
+pub(crate) struct Signer {
+    pub(crate) kind: KeyKind,
+    path: PathBuf,
+    pub(crate) public: [u8; 32],
+    /// The key's nonces when the command began.
+    pub(crate) nonces: Nonces,
+    /// SS58 address of the coldkey whose account is affected.
+    pub(crate) coldkey: String,
+}
+
+impl Signer {
+    /// Returns the signer's SS58 address.
+    pub(crate) fn address(&self) -> String {
+        Hotkey::new(self.public).to_string()
+    }
+}
+
+/// Extra details reported after a successful operation.
+#[derive(Default)]
+pub(crate) struct Summary {
+    /// Sentences appended to the text output.
+    pub(crate) text: String,
+    /// Fields added to the JSON output.
+    pub(crate) json: Map<String, Value>,
+}
+
+/// Sends operations through one node.
+pub(crate) struct Sender<'a> {
+    pub(crate) global: &'a Global,
+    pub(crate) args: &'a SendArgs,
+    pub(crate) client: Client,
+    pub(crate) status: Status,
+    pub(crate) subnet: SubnetId,
+    /// Suppresses the report, for commands that use standard output for something else.
+    pub(crate) is_silent: bool,
+    /// Whether the user has agreed to end a lead without being asked.
+    pub(super) yes: bool,
+    /// Whether this command has warned of a lead or of trials, which it does only once.
+    pub(super) has_warned: AtomicBool,
+}
+
+impl<'a> Sender<'a> {
+    pub(crate) fn new(global: &'a Global, args: &'a SendArgs) -> Result<Self, Failure> {
+        let client = args.api.client(global)?;
+        let status = synced_status(&client)?;
+        Freshness::from_status(&status).warn();
+
+        let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
+            Failure::environment(Code::NODE_ANSWER, "the node sent an invalid subnet id")
+        })?;
+        let has_warned = AtomicBool::new(false);
+        Ok(Self { global, args, client, status, subnet, is_silent: false, yes: false, has_warned })
+    }
+
+    /// With `yes`, an operation that ends a lead only warns, and does not ask.
+    pub(crate) fn confirmed(self, yes: bool) -> Self {
+        Self { yes, ..self }
+    }
+
+    pub(crate) const fn clock(&self) -> EpochClock {
+        EpochClock::of(&self.status)
+    }
+
+    /// Finds a local coldkey and fetches its account's nonces.
+    pub(crate) fn coldkey(&self, name: &str) -> Result<Signer, Failure> {
+        let (path, public) = local_key(self.global, KeyKind::Coldkey, name)?;
+        let coldkey = Coldkey::new(public).to_string();
+        let nonces = match account(&self.client, &coldkey)? {
+            Some(account) => Nonces::of_account(&account),
+            // An interrupted earlier run may have transferred the whole balance, which removes the
+            // account.
+            None if self.journal(&public).has_open() => Nonces { due: 0, free: 0..0 },
+            None => Nonces::of_account(&self.account(&coldkey)?),
+        };
+        Ok(Signer { kind: KeyKind::Coldkey, path, public, nonces, coldkey })
+    }
+
+    pub(crate) fn account(&self, coldkey: &str) -> Result<Account, Failure> {
+        let hint = "Name another key with --coldkey; `ganglion keys list` shows them.";
+        self.client.account(coldkey, None).map_err(|error| with_hint(error, 404, hint))
+    }
+
+    /// Finds a local hotkey and fetches its metagraph row.
+    pub(crate) fn hotkey(&self, name: &str) -> Result<(Signer, MetagraphRow), Failure> {
+        let (path, public) = local_key(self.global, KeyKind::Hotkey, name)?;
+        self.hotkey_at(path, public)
+    }
+
+    /// Builds a signer for an already located hotkey file, and fetches its metagraph row.
+    pub(crate) fn hotkey_at(
+        &self,
+        path: PathBuf,
+        public: [u8; 32],
+    ) -> Result<(Signer, MetagraphRow), Failure> {
+        let row = self.member(&Hotkey::new(public))?;
+        let nonces = Nonces::of_hotkey(row.nonce);
+        let coldkey = row.coldkey.clone();
+        Ok((Signer { kind: KeyKind::Hotkey, path, public, nonces, coldkey }, row))
+    }
+
+    pub(crate) fn member(&self, hotkey: &Hotkey) -> Result<MetagraphRow, Failure> {
+        let hotkey = hotkey.to_string();
+        let graph = self.client.metagraph()?;
+        graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
+            let message = format!("{hotkey} is not registered as of epoch {}", graph.epoch);
+            Failure::check(Code::RULE_NOT_REGISTERED, message)
+        })
+    }
+
+    /// Checks, signs and sends an operation that needs no secret-derived fields.
+    pub(crate) fn send(
+        &self,
+        signer: &Signer,
+        operation: Operation,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
+    ) -> Result<(), Failure> {
+        self.send_confirmed(signer, operation, || Ok(()), |_, operation| Ok(operation), summarise)
+    }
+
+    /// Sends an operation. After the check passes, `seal` receives the decrypted signer and fills
+    /// in the fields that need a secret.
+    pub(crate) fn send_sealed(
+        &self,
+        signer: &Signer,
+        draft: Operation,
+        seal: impl FnOnce(&KeyPair, Operation) -> Result<Operation, Failure>,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
+    ) -> Result<(), Failure> {
+        self.send_confirmed(signer, draft, || Ok(()), seal, summarise)
+    }
+
+    /// Like [`send_sealed`](Self::send_sealed), with `confirm` between the check and the password.
+    pub(crate) fn send_confirmed(
+        &self,
+        signer: &Signer,
+        draft: Operation,
+        confirm: impl FnOnce() -> Result<(), Failure>,
+        seal: impl FnOnce(&KeyPair, Operation) -> Result<Operation, Failure>,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
+    ) -> Result<(), Failure> {
+        let journal = self.journal(&signer.public);
+        // Resume before checking, because the check would fail if the earlier run spent the funds.
+        if !self.args.dry_run
+            && let Some((tracker, resolution)) = self.resume(&journal, signer, &draft)?
+        {
+            return self.report(tracker, &resolution, summarise);
+        }
+
+        let (op, forecast) = self.check_draft(signer, draft)?;
+        if self.args.dry_run {
+            self.warn(&forecast)?;
+            confirm()?;
+            return self.show(&op, signer, &forecast);
+        }
+        self.require(&op, &forecast)?;
+        self.warn(&forecast)?;
+        confirm()?;
+
+        let pair = key_cache::load(&signer.path, signer.kind, &self.args.password.source())?;
+        let operation = seal(&pair, op.operation)?;
+        let mut signings = 0;
+        loop {
+            let (mut tracker, refused) =
+                self.sign_and_submit(&journal, (signer, &pair), &operation)?;
+            let resolution = refused.map_or_else(|| self.follow(&mut tracker), Ok)?;
+            signings += 1;
+            if !matches!(resolution, Resolution::NonceTaken)
+                || self.args.nonce.is_some()
+                || signings == SIGNINGS_MAX
+            {
+                return self.report(tracker, &resolution, summarise);
+            }
+            output::note("Another operation used that nonce; signing again with the next one.");
+            tracker.discard();
+        }
+    }
+
+    pub(crate) fn journal(&self, signer: &[u8; 32]) -> Journal {
+        Journal::new(&self.global.home(), self.subnet, signer)
+    }
+
+    pub(crate) fn tracker<'b>(
+        &'b self,
+        journal: &'b Journal,
+        signed: Signed,
+        entry: Option<Entry>,
+    ) -> Tracker<'b> {
+        let flags = self.args.api.flags(self.global);
+        Tracker { client: &self.client, journal, signed, entry, flags, accepted: false }
+    }
+
+    /// Follows an operation. With `--json`, an unknown outcome still puts its id on standard output.
+    pub(crate) fn follow(&self, tracker: &mut Tracker<'_>) -> Result<Resolution, Failure> {
+        tracker.follow(!self.args.no_wait, self.args.nonce.is_some()).inspect_err(|_| {
+            if self.global.json {
+                // Ignore a write error, because the returned error also contains the id.
+                let _ =
+                    output::print_json(&record(&tracker.signed, None, Some("unknown"), Map::new()));
+            }
+        })
+    }
+
+    fn check_draft(
+        &self,
+        signer: &Signer,
+        draft: Operation,
+    ) -> Result<(RegistryOp, OpCheck), Failure> {
+        let mut op = RegistryOp {
+            signer: signer.public,
+            nonce: self.args.nonce.unwrap_or_else(|| signer.nonces.likely()),
+            valid_until: valid_until(&self.status, self.args.nonce.is_some()),
+            operation: draft,
+        };
+        let mut checked = check(&self.client, self.subnet, &op)?;
+        for _ in 0..SIGNINGS_MAX {
+            if self.args.nonce.is_some() || checked.rule.as_deref() != Some("nonce") {
+                break;
+            }
+            // A cut has used the nonce since it was read.
+            op.nonce = self.nonces(signer)?.likely();
+            checked = check(&self.client, self.subnet, &op)?;
+        }
+        Ok((op, checked))
+    }
+
+    /// Fails if the check did, unless `--force` is set. A nonce gap passes, because an operation
+    /// queued behind others cannot be checked.
+    fn require(&self, op: &RegistryOp, check: &OpCheck) -> Result<(), Failure> {
+        if check.succeeds {
+            return Ok(());
+        }
+        if check.rule.as_deref() == Some("gap") {
+            if self.args.nonce.is_some() {
+                output::note(&format!(
+                    "Note: {}",
+                    text::line(check.message.as_deref().unwrap_or_default())
+                ));
+            }
+            return Ok(());
+        }
+        let failure = self.refusal(op, check);
+        if self.args.force {
+            output::note(failure.render().trim_end());
+            output::note("Sending anyway because of --force.");
+            return Ok(());
+        }
+        Err(failure)
+    }
+
+    fn refusal(&self, op: &RegistryOp, check: &OpCheck) -> Failure {
+        coldkey_as_hotkey(self.global, &self.client, &op.operation, check)
+            .unwrap_or_else(|| refusal(check, self.clock()))
+    }
+
+    fn report(
+        &self,
+        tracker: Tracker<'_>,
+        resolution: &Resolution,
+        summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
+    ) -> Result<(), Failure> {
+        let signed = &tracker.signed;
+        let (text, record) = match resolution {
+            _ if self.is_silent => return tracker.close(resolution, ""),
+            Resolution::Accepted => (signed.id(), record(signed, None, None, Map::new())),
+            Resolution::Decided(Decision { epoch, outcome })
+                if OutcomeKind::of(outcome) == OutcomeKind::Done =>
+            {
+                let Summary { text, json } = after_success(summarise(self)).unwrap_or_default();
+                let text = format!(
+                    "{}: done in epoch {epoch}. {text}",
+                    operation_text(&signed.op.operation)
+                );
+                (text, record(signed, Some(*epoch), Some(outcome), json))
+            }
+            Resolution::Decided(Decision { epoch, outcome }) if self.global.json => {
+                (String::new(), record(signed, Some(*epoch), Some(outcome), Map::new()))
+            }
+            Resolution::Decided(_) | Resolution::NonceTaken | Resolution::Refused(_) => {
+                return tracker.close(resolution, "");
+            }
+        };
+        tracker.close(resolution, &rendered(self.global, &text, &record))
+    }
+
+    fn show(&self, op: &RegistryOp, signer: &Signer, check: &OpCheck) -> Result<(), Failure> {
+        let description = operation_text(&op.operation);
+        let address = signer.address();
+        if self.global.json {
+            output::print_json(&json!({
+                "schema": "ganglion/dry-run/1",
+                "operation": description,
+                "signer": address,
+                "coldkey": signer.coldkey,
+                "nonce": op.nonce,
+                "valid_until": op.valid_until.get(),
+                "check": check,
+            }))?;
+        } else {
+            let verdict = if check.succeeds {
+                format!("it would succeed in epoch {}", check.epoch)
+            } else {
+                "it would fail".into()
+            };
+            output::print(&format!(
+                "would sign   {description}\nas           {address}\nnonce        {}\n\
+                 valid until  epoch {}\ncheck        {verdict}\nNothing was signed.\n",
+                op.nonce, op.valid_until,
+            ))?;
+        }
+        if check.succeeds { Ok(()) } else { Err(self.refusal(op, check)) }
+    }
+}
+
+/// Asks the node to dry-run an unsigned operation.
+pub(crate) fn check(
+    client: &Client,
+    subnet: SubnetId,
+    op: &RegistryOp,
+) -> Result<OpCheck, Failure> {
+    let item = Item::unsigned(subnet, Body::RegistryOp(op.clone()));
+    let request = SubmitOp { item: hex(&item.to_bytes()) };
+    Ok(client.check_operation(&request)?)
+}
+
+/// Downgrades a failure to fetch details to a warning, because the operation has already succeeded.
+pub(crate) fn after_success<T>(details: Result<T, Failure>) -> Option<T> {
+    let warning = "Warning: the operation is done, but the node did not send the new state.";
+    details.inspect_err(|_| output::note(warning)).ok()
+}
+
+/// Renders a report as text or JSON.
+pub(crate) fn rendered(global: &Global, line: &str, record: &Value) -> String {
+    if global.json {
+        return format!("{}\n", text::json(&format!("{record:#}")));
+    }
+    format!("{}\n", text::line(line.trim_end()))
+}
+
+fn record(
+    signed: &Signed,
+    epoch: Option<u64>,
+    outcome: Option<&str>,
+    more: Map<String, Value>,
+) -> Value {
+    let mut record = Map::new();
+    record.insert("schema".into(), "ganglion/operation/1".into());
+    record.insert("operation".into(), signed.op.operation.name().into());
+    record.insert("id".into(), signed.id().into());
+    record.insert("nonce".into(), signed.op.nonce.into());
+    record.insert("epoch".into(), epoch.into());
+    record.insert("outcome".into(), outcome.into());
+    record.extend(more);
+    record.into()
+}
