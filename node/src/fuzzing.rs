@@ -7,11 +7,11 @@ use axum::Router;
 use ganglion_config::wallet::{self, Sr25519Key, WalletError};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
-pub use crate::history::{HistoryError, HistoryFile, Local};
-use crate::http;
-use crate::http::Context;
+use crate::http::{self, Context};
 use crate::keys::{KeyError, KeyFile, PasswordSource};
+
 pub use crate::models::fuzzing::{digits, learner};
+pub use ganglion_admin::history::{HistoryError, HistoryFile, Local};
 pub use ganglion_runtime::{reported_cards, reported_metrics};
 pub use ganglion_worker::fuzzing::{payload, worker_line};
 

@@ -37,23 +37,13 @@
 //! ```
 
 mod abbreviation;
-mod backup;
 pub mod cli;
 mod doctor;
 mod download;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
-#[allow(unreachable_pub, reason = "the module `fuzzing` exports its decoder")]
-mod history;
-mod last_run;
 pub mod node;
-mod portable;
-mod progress;
-mod recover;
-mod relaunch;
 mod safety;
-mod service;
-mod stopped;
 mod yuma;
 
 pub use ganglion_api as api;

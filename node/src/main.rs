@@ -1,6 +1,6 @@
 //! The `ganglion` binary.
 
-use ganglion::cli::exit::Exit;
+use ganglion_base::exit::Exit;
 
 fn main() -> Exit {
     ganglion::cli::main()

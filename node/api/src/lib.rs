@@ -6,6 +6,7 @@
 pub mod about;
 pub mod account_history;
 mod accounts;
+pub mod address;
 mod amount;
 mod anchors;
 mod client;
@@ -70,6 +71,7 @@ pub mod types;
 #[cfg(feature = "consensus")]
 mod verdict;
 
+pub use address::{announce, announced};
 pub use client::{ApiError, Client, reachable};
 pub use downloads::{Download, Downloads, LeaderDownload, PackageDownload};
 #[cfg(feature = "consensus")]
@@ -82,7 +84,7 @@ pub use ledger::Ledger;
 pub use marking::show_fraction;
 pub use miners::{AskMiners, LeaderAnswer};
 pub use no_answer::{NoAnswer, NoAnswerCause};
-pub use outcome_kind::OutcomeKind;
+pub use outcome_kind::{FINAL_REFUSALS, OutcomeKind};
 pub use outcomes::{IntendedRole, OwnOutcomes};
 pub use package_readme::{PackageReadme, ReadmeElement};
 pub use parameter_descriptions::ParameterDescription;

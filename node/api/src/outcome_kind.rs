@@ -1,5 +1,7 @@
 //! Converts the `outcome` of an operation, which the API's JSON carries as text.
 
+use ganglion_base::diagnostics::Code;
+
 use crate::types::{OUTCOME_GAP, OUTCOME_SUPERSEDED};
 
 /// What became of an operation that a cut included.
@@ -30,3 +32,14 @@ impl OutcomeKind {
         }
     }
 }
+
+/// Rejections that are permanent for an operation that was once admissible. After any other, such
+/// as a balance below the minimum, a later cut may still admit it.
+pub const FINAL_REFUSALS: [Code; 6] = [
+    Code::RULE_NONCE,
+    Code::RULE_EXPIRED,
+    Code::RULE_NO_ACCOUNT,
+    Code::RULE_NOT_REGISTERED,
+    Code::RULE_ALREADY_REGISTERED,
+    Code::RULE_STALE_WORK,
+];

@@ -76,6 +76,12 @@ pub struct Failure {
 }
 
 impl Failure {
+    /// The operating system's random number generator has failed.
+    pub fn no_randomness(error: impl std::fmt::Display) -> Self {
+        let message = format!("cannot get random bytes from the operating system: {error}");
+        Self::environment(Code::NO_RANDOMNESS, message)
+    }
+
     /// Creates a failure with one message and the code's default hint.
     fn new(exit: Exit, code: Code, sentence: impl Into<String>) -> Self {
         Self { exit, problems: vec![Diagnostic::new(code, sentence)] }

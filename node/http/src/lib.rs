@@ -28,8 +28,6 @@ mod submitted_ops;
 mod token;
 pub mod v1;
 
-use std::io;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -59,10 +57,6 @@ pub const BODY_BYTES_MAX: usize = 256 << 10;
 /// Minimum interval between metrics renderings. Each takes about 8 ms of CPU time, and the route is
 /// unauthenticated.
 const SCRAPE_PAUSE: Duration = Duration::from_millis(500);
-/// File in the data directory that stores the API's bound address, which is needed if the
-/// configured port is 0.
-const ADDRESS_FILE: &str = "api.addr";
-
 /// State shared by all handlers.
 #[derive(Debug)]
 pub(crate) struct App {
@@ -175,21 +169,6 @@ impl App {
 }
 
 type Shared = State<Arc<App>>;
-
-/// Writes the API's address to the data directory, so that commands can find an automatically
-/// chosen port.
-///
-/// # Errors
-/// If the file cannot be written.
-pub fn announce(data_dir: &Path, address: std::net::SocketAddr) -> io::Result<()> {
-    std::fs::write(data_dir.join(ADDRESS_FILE), format!("{address}\n"))
-}
-
-/// Returns the address last written by [`announce`]. The node may no longer be running.
-#[must_use]
-pub fn announced(data_dir: &Path) -> Option<std::net::SocketAddr> {
-    ganglion_base::files::read_text(&data_dir.join(ADDRESS_FILE), 1 << 10).ok()?.trim().parse().ok()
-}
 
 /// Returns the built-in routes and `extra`, without a guard.
 fn routes(app: &Arc<App>, extra: Router) -> Router {

@@ -1,12 +1,11 @@
 //! `ganglion founder`: prints a founder's line, or joins the launched subnet as a founder.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use serde_json::json;
 
-use super::exit::Failure;
-use super::steps::joining::founder_line;
 use super::steps::joining::founding::{NodeArgs, confirm, own_keys, start};
-use super::steps::joining::setup;
+use super::steps::joining::{founder_line, setup};
 use super::{Global, output};
 
 /// Become one of a new subnet's founding validators.

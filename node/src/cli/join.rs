@@ -1,11 +1,11 @@
 //! `ganglion join`: from an invitation to a running, registered node.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 
 use super::Global;
 use super::common::key_cache;
-use super::exit::Failure;
 use super::steps::joining::args::JoinArgs;
 use super::steps::joining::setup::{invitation, locate, prepare, start};
 use super::steps::prizes::payee::Payee;

@@ -7,7 +7,6 @@ mod apps;
 mod common;
 mod create;
 mod dev;
-pub mod exit;
 mod founder;
 mod help;
 mod inspect;
@@ -38,8 +37,8 @@ use std::path::PathBuf;
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, Args, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
-use exit::{Exit, Failure};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::{Exit, Failure};
 use ganglion_base::hint_for_exhaustion;
 
 use self::steps::signing::staking;
@@ -453,7 +452,10 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Testnet(command) => testnet::run(&cli.global, command),
         Command::Config(command) => operate::config::run(&cli.global, command),
         Command::Yuma(command) => inspect::yuma::run(&cli.global, command),
-        Command::Worker(args) => worker::run(&cli.global, args),
+        Command::Worker(args) => match args.project_check() {
+            Some(api) => dev::run(&cli.global, &dev::DevArgs::once(api.clone())),
+            None => worker::run(&cli.global, args),
+        },
         Command::Reference(args) => help::reference::run(&cli.global, &args),
         Command::Completions(args) => help::completions::run(&cli.global, &args),
     }

@@ -11,14 +11,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{Access, FileError};
 use ganglion_base::{OutputFile, text};
 use ganglion_types::Rao;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
-
-use super::exit::Failure;
 
 /// Whether standard output carries a file, so that the command's report goes to standard error.
 static STDOUT_HAS_FILE: AtomicBool = AtomicBool::new(false);

@@ -3,8 +3,11 @@
 use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
+use ganglion_admin::service::unit::Unit;
+use ganglion_admin::service::{Service, account, checked_name, default_name, of_node, systemd};
 use ganglion_api::states::WorkerStatus;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_storage::{DirectoryLock, Holder};
 use serde_json::json;
@@ -14,12 +17,9 @@ use crate::api::types::Status;
 use crate::api::{Client, reachable};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::NodeArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME};
 use crate::keys::{KeyFile, Password};
-use crate::service::unit::Unit;
-use crate::service::{Service, account, checked_name, default_name, of_node, systemd};
 
 /// How long the command watches a service that is starting.
 const START_WAIT: Duration = Duration::from_secs(30);
@@ -175,7 +175,7 @@ fn wait_for_start(service: &Service, config: &Config) -> Result<Option<Status>, 
     let mut line = ProgressLine::new();
     let key = KeyFile::read(&config.hotkey)?;
     let status = || {
-        let address = reachable(crate::http::announced(&config.data_dir)?);
+        let address = reachable(ganglion_api::announced(&config.data_dir)?);
         let status: Status = Client::new(&address.to_string()).ok()?.status().ok()?;
         // Another node may have taken the port.
         (status.hotkey == key.address()).then_some(status)

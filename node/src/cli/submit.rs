@@ -1,10 +1,10 @@
 //! `ganglion submit`: enters a model or a program into a competition.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 
 use super::Global;
 use super::common::node_choice;
-use super::exit::Failure;
 use super::steps::entering::submit::{SubmitArgs, submit};
 use super::steps::prizes::payee::remind;
 

@@ -1,8 +1,8 @@
 //! Refuses environment variables that were meant for the program, and would be ignored silently.
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 
-use super::exit::Failure;
 use crate::config::SETTINGS;
 
 const PREFIX: &str = "GANGLION_";

@@ -79,7 +79,7 @@ pub(super) fn key(
     };
 
     let prompts = matches!(config.password, PasswordSource::Ask(_)) && file.is_encrypted();
-    let service = crate::service::of_node(&config.data_dir);
+    let service = ganglion_admin::service::of_node(&config.data_dir);
     if prompts && !service.is_some_and(|service| service.supplies_password()) {
         report.warning(
             Code::KEY_PASSWORD,

@@ -19,6 +19,7 @@ mod service;
 mod worker;
 
 use ed25519_dalek::SigningKey;
+use ganglion_admin::owner::is_of_another_user;
 use ganglion_base::diagnostics::{Code, Diagnose};
 use ganglion_base::text;
 use ganglion_types::{Hotkey, Manifest};
@@ -193,13 +194,6 @@ pub(crate) async fn examine(config: Result<Config, config::ConfigError>, online:
         network::bootnodes(&target, &mut report).await;
     }
     report
-}
-
-/// Returns whether this process is root and another user owns the directory. That user or its
-/// worker can edit the settings, so root must not run programs named there.
-pub(crate) fn is_of_another_user(data_dir: &std::path::Path) -> bool {
-    use std::os::unix::fs::MetadataExt as _;
-    rustix::process::geteuid().is_root() && data_dir.metadata().is_ok_and(|meta| meta.uid() != 0)
 }
 
 impl Target {

@@ -57,7 +57,7 @@ pub(super) fn confinement(Target { config, lock_holder, .. }: &Target, report: &
         return report.error(Code::SETTINGS, format!("no package can run: {why}"));
     }
     let running = || {
-        let address = reachable(lock_holder.and(crate::http::announced(&config.data_dir))?);
+        let address = reachable(lock_holder.and(ganglion_api::announced(&config.data_dir))?);
         Client::new(&address.to_string()).ok()?.package().ok()?.current
     };
     let message = match running()

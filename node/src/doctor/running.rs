@@ -10,7 +10,6 @@ use ganglion_runtime::status::connectivity::{reached_text, unreachable_text};
 use super::{Report, Target};
 use crate::api::types::Ready;
 use crate::api::{ApiError, Client, reachable};
-use crate::http;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
@@ -18,7 +17,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(super) fn node(target: &Target, report: &mut Report) -> bool {
     let config = &target.config;
     let address = match config.api.port() {
-        0 => http::announced(&config.data_dir),
+        0 => ganglion_api::announced(&config.data_dir),
         _ => Some(config.api),
     };
     let client = address.and_then(|address| Client::new(&reachable(address).to_string()).ok());
@@ -65,7 +64,7 @@ fn check_status(
     let own = target.hotkey().is_none_or(|hotkey| hotkey.to_string() == now.hotkey);
     let subnet = now.subnet == target.manifest.subnet_id().to_hex();
     let api = target.config.api;
-    let is_announced = http::announced(&target.config.data_dir)
+    let is_announced = ganglion_api::announced(&target.config.data_dir)
         .is_some_and(|address| api.port() == 0 || reachable(address) == reachable(api));
     if !((own || is_announced) && subnet && lock_holder.is_some()) {
         let message =

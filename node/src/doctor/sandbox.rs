@@ -23,7 +23,7 @@ fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
     let has_package = manifest.task.params.as_ref().and_then(PackageId::of).is_some();
     let settings = config.competition();
     config.package_worker().is_some()
-        || super::is_of_another_user(&config.data_dir)
+        || ganglion_admin::owner::is_of_another_user(&config.data_dir)
         || (has_package && settings.host_leader && settings.runner_command.is_empty())
 }
 
@@ -56,7 +56,7 @@ pub(crate) fn require_own_card(config: &Config, limits: &Limits) -> Result<(), M
 /// Returns the manifest with the revisions that a running node knows.
 fn in_force(Target { config, manifest, lock_holder, .. }: &Target) -> Manifest {
     let ask = |_| {
-        let address = reachable(crate::http::announced(&config.data_dir).unwrap_or(config.api));
+        let address = reachable(ganglion_api::announced(&config.data_dir).unwrap_or(config.api));
         Current::in_force(&Client::new(&address.to_string()).ok()?, manifest).ok()?
     };
     lock_holder.and_then(ask).map_or_else(|| manifest.clone(), |now| now.manifest)

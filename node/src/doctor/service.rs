@@ -4,10 +4,10 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
+use ganglion_admin::service::{Service, of_node};
 use ganglion_base::diagnostics::Code;
 
 use super::{Report, Target};
-use crate::service::{Service, of_node};
 
 pub(super) fn check(target: &Target, report: &mut Report) {
     let dir = &target.config.data_dir;
@@ -42,7 +42,7 @@ pub(super) fn check(target: &Target, report: &mut Report) {
                 "the executable was replaced, and the node still runs the old one",
             );
         }
-    } else if let Some(failure) = crate::last_run::failure(dir) {
+    } else if let Some(failure) = ganglion_admin::last_run::failure(dir) {
         let text = format!("the service's last start failed: {}", failure.line);
         if service.is_some_and(|service| service.supplies_password())
             && failure.code == Some(Code::WRONG_PASSWORD)

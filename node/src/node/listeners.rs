@@ -62,7 +62,7 @@ fn bind_optional(
 }
 
 fn announce(dir: &Path, api: SocketAddr) {
-    if let Err(error) = http::announce(dir, api) {
+    if let Err(error) = ganglion_api::announce(dir, api) {
         tracing::warn!(target: LOG, %error, "commands will not be able to find the API through the data directory");
     }
     tracing::info!(target: LOG, url = %format_args!("http://{}/", reachable(api)), "serving the explorer");

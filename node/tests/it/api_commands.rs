@@ -277,7 +277,7 @@ fn a_node_of_this_machine_is_found_by_its_directory() {
     let unstarted = ganglion.run(&["status", "--node", "mine"]);
     assert_eq!(unstarted.code, 3, "{unstarted:?}");
     assert!(unstarted.err.contains("has not been started yet"), "{unstarted:?}");
-    ganglion::http::announce(&dir, world.address).unwrap();
+    ganglion::api::announce(&dir, world.address).unwrap();
     assert!(ganglion.run(&["status", "--node", "mine"]).err.contains("another node does"));
 
     let manifest = ganglion::manifest::render(world.view.state().manifest());

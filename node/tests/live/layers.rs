@@ -2,7 +2,7 @@
 //! CONTRIBUTING.md against the sources.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 /// Each crate, from the bottom up, with those of ours that it imports. Names omit `ganglion-`.
@@ -29,10 +29,12 @@ const LAYERS: &str = "
     play: api base config consensus package packs sandbox subnet types worker
     runtime: api base chain config consensus gateway openai p2p package packs persist play sandbox storage subnet types watchdog worker
     http: api base config consensus explorer gateway p2p persist runtime storage subnet types worker
+    wallet: api base config consensus subnet types
+    admin: api base config consensus p2p package persist runtime storage subnet types
     testnet: api base chain config openai package packs play runtime sandbox storage subnet types worker
     subtensor: api base types
     sim: consensus persist storage subnet types
-    ganglion: api base chain config consensus gateway http openai outbound p2p package packs persist play runtime sandbox storage subnet subtensor testnet types worker
+    ganglion: admin api base chain config consensus gateway http openai outbound p2p package packs persist play runtime sandbox storage subnet subtensor testnet types wallet worker
     soak: ganglion base consensus p2p persist runtime storage subnet testnet types
     fuzz: ganglion chain config consensus gateway openai p2p persist runtime sandbox storage subnet subtensor testnet types worker
     dev: fuzz runtime sim";
@@ -46,15 +48,15 @@ const DETERMINISTIC: &str = "
 
 /// Dependencies for IO, entropy and models, each with the only crates that may use it.
 const RESTRICTED: &str = "
-    tokio: ganglion chain dev fuzz gateway http openai p2p package packs play runtime sandbox soak subtensor testnet watchdog worker
+    tokio: ganglion admin chain dev fuzz gateway http openai p2p package packs play runtime sandbox soak subtensor testnet watchdog worker
     subxt: chain
     reqwest: ganglion chain openai outbound
     ureq: api
     libp2p: p2p
     sled: storage
     smartcore: packs
-    serde_json: ganglion api base chain config fuzz gateway http openai package packs play runtime sandbox sim soak subtensor testnet worker
-    getrandom: ganglion api config gateway runtime testnet";
+    serde_json: ganglion admin api base chain config fuzz gateway http openai package packs play runtime sandbox sim soak subtensor testnet wallet worker
+    getrandom: ganglion api config gateway runtime testnet wallet";
 
 fn rows(table: &str) -> impl Iterator<Item = (&str, BTreeSet<&str>)> {
     let rows = table.trim().lines().map(|line| line.trim().split_once(':').unwrap());
@@ -234,27 +236,79 @@ fn workers_packs_api_and_gateway_need_neither_network_nor_store_nor_bft_core() {
     }
 }
 
+/// Lists the Rust files under a directory.
+fn sources(path: &Path) -> Vec<PathBuf> {
+    let is_hidden = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with('.'));
+    if is_hidden || path.ends_with("target") || path.ends_with("node_modules") {
+        Vec::new()
+    } else if path.is_dir() {
+        path.read_dir().unwrap().flat_map(|entry| sources(&entry.unwrap().path())).collect()
+    } else {
+        Vec::from_iter(path.extension().is_some_and(|it| it == "rs").then(|| path.to_owned()))
+    }
+}
+
 /// A filter whose closure ignores its argument hides an `if`. Whitespace is removed before the
 /// search, because rustfmt may put the closure on the next line.
 #[test]
 fn no_filter_ignores_its_argument() {
     let banned = ["filter", "take_if"].map(|method| format!(".{method}(|_|"));
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let mut paths = vec![root.to_owned()];
-    let mut offenders = Vec::new();
-    while let Some(path) = paths.pop() {
-        let is_generated = path.ends_with("target") || path.ends_with("node_modules");
-        if path.is_dir() && !is_generated {
-            let entries = path.read_dir().unwrap().map(Result::unwrap);
-            let visible =
-                entries.filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));
-            paths.extend(visible.map(|entry| entry.path()));
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            let code: String = std::fs::read_to_string(&path).unwrap().split_whitespace().collect();
-            if banned.iter().any(|call| code.contains(call)) {
-                offenders.push(path);
+    let mut offenders = sources(root);
+    offenders.retain(|path| {
+        let code: String = std::fs::read_to_string(path).unwrap().split_whitespace().collect();
+        banned.iter().any(|call| code.contains(call))
+    });
+    assert!(offenders.is_empty(), "write the condition with `if` in {offenders:#?}");
+}
+
+/// Returns the paths in a file's imports, and those that start with `crate` or `super` elsewhere.
+fn paths_in(code: &str) -> Vec<String> {
+    let mut paths = Vec::new();
+    for start in ["crate::", "super::"] {
+        for (at, _) in code.match_indices(start).filter(|(at, _)| !code[..*at].ends_with("::")) {
+            let rest = &code[at..];
+            let end = rest.find(|c: char| !c.is_alphanumeric() && !"_:".contains(c)).unwrap();
+            match rest[end..].strip_prefix('{') {
+                Some(list) => {
+                    let names = list[..list.find('}').unwrap()].split(',');
+                    paths.extend(names.map(|name| format!("{}{}", &rest[..end], name.trim())));
+                }
+                None => paths.push(rest[..end].to_owned()),
             }
         }
     }
-    assert!(offenders.is_empty(), "write the condition with `if` in {offenders:#?}");
+    paths
+}
+
+/// A command may import `steps`, which may import `common`. Nothing imports a command.
+#[test]
+fn no_command_imports_another() {
+    let cli = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/cli");
+    let layer = |module: &str| match module {
+        "output" | "paths" | "signals" | "common" => 0,
+        "steps" => 1,
+        _ => 2,
+    };
+    let is_module = |name: &str| cli.join(name).is_dir() || cli.join(format!("{name}.rs")).exists();
+
+    let mut offenders = Vec::new();
+    for file in sources(&cli).into_iter().filter(|file| *file != cli.join("mod.rs")) {
+        let name = file.strip_prefix(&cli).unwrap().with_extension("");
+        let own: Vec<_> =
+            name.iter().map(|it| it.to_str().unwrap()).filter(|it| *it != "mod").collect();
+        let code = std::fs::read_to_string(&file).unwrap();
+        for path in paths_in(code.split("mod tests {").next().unwrap()) {
+            let from_cli = path
+                .strip_prefix("crate::cli::")
+                .or(path.strip_prefix(&"super::".repeat(own.len())));
+            let Some(module) = from_cli.and_then(|rest| rest.split("::").next()) else { continue };
+            let is_allowed =
+                module == own[0] || layer(module) == 0 || layer(module) < layer(own[0]);
+            if !module.is_empty() && is_module(module) && !is_allowed {
+                offenders.push(format!("{} imports {path}", name.display()));
+            }
+        }
+    }
+    assert!(offenders.is_empty(), "move what they share to cli::steps: {offenders:#?}");
 }

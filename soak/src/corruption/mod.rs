@@ -18,7 +18,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
-use ganglion::cli::exit::Failure;
+use ganglion_base::exit::Failure;
 use ganglion_persist::verify::verify;
 use ganglion_storage::{EpochSet, SigningStatus};
 use ganglion_testnet::process;

@@ -152,7 +152,7 @@ impl Trial {
                 continue;
             };
             // A node that is starting does not answer yet.
-            let Ok(seen) = self.cluster.client(node)?.status() else {
+            let Ok(seen) = self.cluster.client(node)?.get::<Progress>("/v1/status") else {
                 continue;
             };
             if let Some(notice) = seen.notices.into_iter().find(|notice| notice.code == "jumped")

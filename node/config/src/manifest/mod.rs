@@ -12,7 +12,7 @@ pub mod marking;
 pub mod params;
 pub(crate) mod parse;
 mod relaunch;
-mod render;
+pub mod render;
 pub mod round;
 mod timetable;
 pub(crate) mod tracks;

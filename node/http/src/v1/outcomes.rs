@@ -9,12 +9,12 @@ use std::time::Duration;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
-use ganglion_api::OutcomeKind;
 use ganglion_api::states::OpState;
 use ganglion_api::types::{Amount, OpStatus, OperationOutcome};
+use ganglion_api::{FINAL_REFUSALS, OutcomeKind};
 use ganglion_consensus::ledger::{State as Ledger, VALID_AHEAD_MAX, admissible};
 use ganglion_persist::stored::Outcomes;
-use ganglion_runtime::codes::{self, FINAL_REFUSALS};
+use ganglion_runtime::codes;
 use ganglion_runtime::proofs::audit::{self, AuditError};
 use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::{

@@ -3,4 +3,4 @@
 mod rules;
 pub mod store;
 
-pub use rules::{FINAL_REFUSALS, failed, inadmissible};
+pub use rules::{failed, inadmissible};

@@ -130,17 +130,6 @@ const fn extension(rule: &Refusal) -> Code {
     }
 }
 
-/// Rejections that are permanent for an operation that was once admissible. After any other, such
-/// as a balance below the minimum, a later cut may still admit it.
-pub const FINAL_REFUSALS: [Code; 6] = [
-    Code::RULE_NONCE,
-    Code::RULE_EXPIRED,
-    Code::RULE_NO_ACCOUNT,
-    Code::RULE_NOT_REGISTERED,
-    Code::RULE_ALREADY_REGISTERED,
-    Code::RULE_STALE_WORK,
-];
-
 #[cfg(test)]
 mod tests {
     use super::*;

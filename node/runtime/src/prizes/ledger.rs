@@ -22,7 +22,7 @@ const ANCESTORS_MAX: usize = 16;
 /// The stopped store of a subnet that this node has left for a verified successor.
 pub(super) struct Parent {
     store: Store,
-    state: State,
+    pub state: State,
     successor: String,
 }
 

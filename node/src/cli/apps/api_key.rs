@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_gateway::keys::{self, ApiKey};
 use serde_json::json;
 
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units;
 

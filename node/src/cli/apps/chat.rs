@@ -6,13 +6,13 @@ use std::time::Instant;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::{files, text};
 use ganglion_openai::{Finish, Output, Request, Route, Server, ServerError};
 use ganglion_worker::printable;
 use serde_json::{Value, json};
 
 use crate::cli::common::api::ApiArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// The largest input and output that a subnet can have.

@@ -4,13 +4,12 @@ use std::path::{Path, PathBuf};
 
 use clap::Subcommand;
 use ganglion_base::diagnostics::Code;
-use ganglion_base::files;
+use ganglion_base::exit::Failure;
 use ganglion_base::footprint::{self, JsonCosts};
-use ganglion_base::text;
+use ganglion_base::{files, text};
 use ganglion_gateway::receipt::{self, ReceiptError};
 use serde_json::json;
 
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units;
 

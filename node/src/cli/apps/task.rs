@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::{Media, MediaFiles, describe_media, json, text};
 use serde::{Deserialize, Serialize};
@@ -17,7 +18,6 @@ use crate::api::Client;
 use crate::api::types::TaskFailure;
 use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::models::{self, Pack, Sample};
@@ -253,7 +253,7 @@ fn submit_validator_sample(
 ) -> Result<(), Failure> {
     let requested = match number {
         Some(number) => u32::try_from(number).unwrap_or(u32::MAX),
-        None => getrandom::u32().map_err(no_randomness)?,
+        None => getrandom::u32().map_err(Failure::no_randomness)?,
     };
     let sample =
         client.sample_task(Some(requested), args.track.as_deref()).map_err(|error| match error
@@ -314,7 +314,7 @@ fn abridged(value: &str) -> String {
 
 /// Returns a pack's sample by its number, or a random one.
 fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Failure> {
-    let drawn = getrandom::u32().map_err(no_randomness)?;
+    let drawn = getrandom::u32().map_err(Failure::no_randomness)?;
     let number = number.unwrap_or(usize::try_from(drawn).unwrap_or(0) % pack.samples());
     let sample = pack.sample(number).ok_or_else(|| no_sample(number, pack.samples()))?;
     Ok((number, sample))

@@ -3,12 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::json::{self, DEPTH_MAX, JsonError};
 use ganglion_base::{Media, attach, files, text};
 use ganglion_runtime::calls::task_client::INPUT_BYTES;
 use serde_json::value::RawValue;
-
-use crate::cli::exit::Failure;
 
 /// The largest file that is read. It is above the limit of an input, because the file may be
 /// indented.

@@ -6,14 +6,13 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
 use ganglion_api::ApiToken;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, shell_word};
 
 use super::node_choice;
 use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::config::{self, ConfigArgs};
-use crate::http;
 
 pub(crate) use super::address::{coldkey, hotkey};
 pub(crate) use crate::abbreviation::short;
@@ -65,6 +64,18 @@ impl Args for Typed {
 }
 
 impl ApiArgs {
+    /// Selects the node at an address.
+    pub(crate) fn at(address: &str, token_file: PathBuf) -> Self {
+        let local = Self::local(&ConfigArgs::default());
+        Self { api: Some(address.into()), api_token_file: Some(token_file), ..local }
+    }
+
+    /// Selects the local node that has these settings.
+    pub(crate) fn local(settings: &ConfigArgs) -> Self {
+        let ConfigArgs { node, data_dir, .. } = settings.clone();
+        Self { typed: Typed(true), api: None, node, data_dir, api_token_file: None }
+    }
+
     /// Returns the selected node's URL. Unlike a [`Client`]'s address, it may use `https` and have
     /// a path.
     pub(crate) fn url(&self, global: &Global) -> Result<String, Failure> {
@@ -107,7 +118,7 @@ impl ApiArgs {
     /// Returns a client if the user selected a node or the default or only node has ever been started. Used
     /// by commands that also work offline.
     pub(crate) fn known_client(&self, global: &Global) -> Option<Result<Client, Failure>> {
-        let was_started = || http::announced(&self.local_config(global)?.data_dir);
+        let was_started = || ganglion_api::announced(&self.local_config(global)?.data_dir);
         (self.is_given() || was_started().is_some()).then(|| self.client(global))
     }
 
@@ -132,7 +143,7 @@ impl ApiArgs {
                 args.node = node_choice::only_node(global)?.unwrap_or(args.node);
             }
         }
-        Ok(config::resolve(&args, &home, &crate::last_run::environment(&args, &home))?)
+        Ok(config::resolve(&args, &home, &ganglion_admin::last_run::environment(&args, &home))?)
     }
 
     /// Creates an API client for the selected node.
@@ -159,11 +170,11 @@ impl ApiArgs {
         }
         let address = match config.api.port() {
             // The OS chose the port, and the node recorded it in its data directory.
-            0 => http::announced(&config.data_dir).ok_or_else(|| {
+            0 => ganglion_api::announced(&config.data_dir).ok_or_else(|| {
                 let message = format!("node {:?} has not been started yet", self.node);
                 Failure::environment(Code::NODE_NOT_STARTED, message)
             })?,
-            _ => self.data_dir.as_deref().and_then(http::announced).unwrap_or(config.api),
+            _ => self.data_dir.as_deref().and_then(ganglion_api::announced).unwrap_or(config.api),
         };
 
         if is_local {
@@ -184,7 +195,8 @@ impl ApiArgs {
 fn local_node_token(global: &Global, base: &str) -> Option<ApiToken> {
     let nodes = std::fs::read_dir(global.home().nodes()).ok()?;
     let serves = |dir: &PathBuf| {
-        http::announced(dir).is_some_and(|address| base == format!("http://{}", reachable(address)))
+        ganglion_api::announced(dir)
+            .is_some_and(|address| base == format!("http://{}", reachable(address)))
     };
     let dir = nodes.filter_map(|entry| Some(entry.ok()?.path())).find(serves)?;
     ApiToken::read(&ApiToken::path(&dir)).ok()

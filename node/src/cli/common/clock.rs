@@ -1,9 +1,10 @@
 //! Estimates when an epoch begins or ends, from the nominal epoch length.
 
+use ganglion_base::exit::Failure;
+
 use crate::api::Client;
 use crate::api::estimate::Period;
 use crate::api::types::Status;
-use crate::cli::exit::Failure;
 use crate::units::show_ms;
 
 /// A subnet's current epoch and epoch length. Epochs can overrun, so estimates are lower bounds.

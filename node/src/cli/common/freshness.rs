@@ -2,10 +2,10 @@
 
 use ganglion_api::states::Phase;
 use ganglion_api::types::Status;
+use ganglion_base::exit::Failure;
 use serde::Serialize;
 
 use crate::api::Client;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 
 /// Whether a node's ledger is up to date. Query this before the figures, because the node may

@@ -2,9 +2,10 @@
 
 use std::time::Instant;
 
+use ganglion_admin::progress::Progress;
+
 use super::progress::ProgressLine;
 use crate::cli::output;
-use crate::progress::Progress;
 
 /// A progress line with the rate and the remaining time.
 pub(crate) struct Meter {

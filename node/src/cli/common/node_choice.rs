@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::SubnetId;
@@ -12,9 +13,8 @@ use super::local_nodes::{self, LocalNode};
 use super::terminal;
 use crate::api::Client;
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::config::Config;
-use crate::{http, manifest};
+use crate::manifest;
 
 /// Lists nodes with their subnets, as in "default (wine), subnet-58b5b65f (chess)".
 fn listed(nodes: &[LocalNode]) -> String {
@@ -84,7 +84,7 @@ pub(crate) fn among_subnets(global: &Global, api: &ApiArgs) -> Result<ApiArgs, F
 /// Fails if another node than the configured one answers at its address.
 pub(super) fn require_own_answer(config: &Config, address: SocketAddr) -> Result<(), Failure> {
     let dir = &config.data_dir;
-    let has_port = http::announced(dir).is_some_and(|own| own.port() == address.port());
+    let has_port = ganglion_api::announced(dir).is_some_and(|own| own.port() == address.port());
     if has_port && !matches!(DirectoryLock::holder(dir), Ok(Holder::Nobody)) {
         return Ok(());
     }

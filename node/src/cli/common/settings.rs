@@ -1,9 +1,9 @@
 //! Loads a node's settings and its manifest.
 
+use ganglion_base::exit::Failure;
 use ganglion_types::Manifest;
 
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::config::{self, Config, ConfigArgs};
 
 /// Resolves the node's settings from flags, the environment and `node.toml`.
@@ -17,7 +17,7 @@ pub(crate) fn resolve(global: &Global, args: &ConfigArgs) -> Result<Config, Fail
         (false, _) => Some("trace"),
     };
     args.log_level = args.log_level.or(level.map(str::to_owned));
-    let env = crate::last_run::environment(&args, &global.home());
+    let env = ganglion_admin::last_run::environment(&args, &global.home());
     let mut config = config::resolve(&args, &global.home(), &env)?;
     config.follow_relaunch();
     Ok(config)

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use ganglion_storage::{OpenError, Recovered, Store};
 use ganglion_types::Manifest;
 
@@ -12,9 +13,7 @@ use super::settings;
 use crate::api::types::Status;
 use crate::api::{Client, reachable};
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::config::{Config, ConfigArgs};
-use crate::http;
 
 /// Flags that select a node's data directory.
 #[derive(Clone, Debug, Args)]
@@ -59,13 +58,13 @@ impl NodeArgs {
 
 /// Opens the store of a stopped node, and shows the progress of a migration.
 pub(crate) fn open_store(dir: &Path, subnet: [u8; 32]) -> Result<(Store, Recovered), OpenError> {
-    crate::stopped::open_store(dir, subnet, &mut Meter::new())
+    ganglion_admin::stopped::open_store(dir, subnet, &mut Meter::new())
 }
 
 /// The status of the node with these settings, if it is running and responds.
 pub(crate) fn status(config: &Config) -> Option<Status> {
     let address = match config.api.port() {
-        0 => http::announced(&config.data_dir),
+        0 => ganglion_api::announced(&config.data_dir),
         _ => Some(config.api),
     };
     Client::new(&reachable(address?).to_string()).ok()?.status().ok()

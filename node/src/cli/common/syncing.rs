@@ -3,12 +3,12 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::types::Status;
+use ganglion_base::exit::Failure;
 use ganglion_base::pause;
+use ganglion_wallet::tracker::PAUSE;
 
 use super::progress::ProgressLine;
 use crate::api::Client;
-use crate::cli::exit::Failure;
-use crate::cli::steps::signing::tracker::PAUSE;
 use crate::units::show_bytes;
 
 /// How long a command waits for a node that makes no progress.

@@ -3,8 +3,8 @@
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, StderrLock, Write as _};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 const ANSWER_BYTES_MAX: u64 = 256;

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_types::extensions::Rules;
 use serde_json::json;
 
 use self::templates::{File, Kind};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::models;
 

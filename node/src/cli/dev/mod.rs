@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_config::package::{FILE_NAME, Project as ProjectFile};
 use ganglion_config::settings::HostArgs;
@@ -23,7 +24,6 @@ use super::steps::project::{own_subnet, public};
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// After an edit, no further round begins once the local run has taken this long.

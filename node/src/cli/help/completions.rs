@@ -2,9 +2,9 @@
 
 use clap::CommandFactory as _;
 use clap_complete::Shell;
+use ganglion_base::exit::Failure;
 use serde_json::json;
 
-use crate::cli::exit::Failure;
 use crate::cli::{Cli, Global, output};
 
 /// Print a completion script for a shell.

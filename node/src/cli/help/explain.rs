@@ -8,6 +8,7 @@ use clap::builder::{PossibleValue, TypedValueParser};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Args, Command};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::most_similar;
 use serde_json::{Value, json};
 
@@ -15,7 +16,6 @@ use super::alerts::{self, Alert};
 use super::entries::{self, Condition, Term};
 use super::manual::Page;
 use crate::cli::common::tables::wrapped;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// Explain an error, an alert or a term, or print a page of the manual.

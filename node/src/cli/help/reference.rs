@@ -4,9 +4,9 @@
 use std::fmt::Write as _;
 
 use clap::{Command, ValueEnum};
+use ganglion_base::exit::Failure;
 use serde_json::json;
 
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::SETTINGS;
 

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_chain::{Anchor, AnchorError, Effort, Finality, Found, Publisher, Searched, Wanted};
 use ganglion_runtime::anchors::{chains, open_for_reading};
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::config::{self, AnchorBackend, EvmConfig, SubstrateConfig, SubstratePlace};
 

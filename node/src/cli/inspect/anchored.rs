@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files;
 use ganglion_chain::outbox::{Judged, Truth};
 use ganglion_chain::{Anchor, AnchorPayload, ChainPoint, Finality, Found, Publisher};
@@ -13,7 +14,6 @@ use serde_json::{Value, json};
 
 use super::anchor_chain::{ChainArgs, block_on};
 use crate::api::types::AnchorFound;
-use crate::cli::exit::Failure;
 
 /// Size limit of the anchor file; ample for a thousand anchors with their Merkle paths.
 const FILE_BYTES_MAX: u64 = 4 << 20;

@@ -8,6 +8,7 @@ use ganglion_api::estimate::Period;
 use ganglion_api::states::{EntryStatus, ExitCause};
 use ganglion_api::{TracksReport, show_capped_lead, show_progress};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::units::show_millionths;
 use ganglion_types::extensions::Rules;
 
@@ -20,7 +21,6 @@ use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, short_hash, short_units, units, wrapped};
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;

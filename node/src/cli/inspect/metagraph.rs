@@ -3,13 +3,13 @@
 use clap::Args;
 use comfy_table::{Cell, Color};
 use ganglion_api::states::NodeRole;
+use ganglion_base::exit::Failure;
 
 use super::{marking, payout};
 use crate::api::types::{Metagraph, MetagraphRow};
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, share, short_hash, short_units};
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::describe::percent;
 use crate::cli::steps::subnet::external;
 use crate::cli::{Global, output};

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use comfy_table::{Cell, Color};
+use ganglion_base::exit::Failure;
 
 use crate::api::types::Peer;
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// List a node's known peers.

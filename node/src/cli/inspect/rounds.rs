@@ -6,6 +6,7 @@ use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::Client;
 use ganglion_api::submissions::SubmissionReports;
+use ganglion_base::exit::Failure;
 
 use crate::api::rounds::{
     LatestScores, MinerReasons, RoundReport, RoundScore, Rounds, ScoreReason, ValidatorRound,
@@ -14,7 +15,6 @@ use crate::api::rounds::{
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::steps::entering::status::render;
 use crate::cli::{Global, output};
 

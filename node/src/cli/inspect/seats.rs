@@ -3,11 +3,11 @@
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_base::exit::Failure;
 
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, short_units};
-use crate::cli::exit::Failure;
 use crate::cli::steps::voting::admission::approved;
 use crate::cli::{Global, output};
 

@@ -3,13 +3,13 @@
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use serde_json::json;
 
 use crate::api::types::{EpochDetail, WeightsRow};
 use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, share};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// Show the weights used in an epoch, normalized per validator.

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use serde_json::json;
 
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::yuma::{self, Report, VectorError};
 

@@ -3,7 +3,10 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use ganglion_admin::history::{FILE_BYTES_MAX, HistoryFile, LOG_BYTES_MAX};
+use ganglion_admin::stopped::hotkey;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files;
 use ganglion_persist::{mark_if_new, moved_values, set_unproven, waits_for_peer};
 use ganglion_storage::{
@@ -15,13 +18,10 @@ use ganglion_types::SubnetId;
 use serde_json::json;
 
 use crate::cli::common::stopped_node::NodeArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::history::{FILE_BYTES_MAX, HistoryFile, LOG_BYTES_MAX};
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::NodeError;
-use crate::stopped::hotkey;
 
 /// Export, import, reinstate or overrule a hotkey's slashing-protection data.
 #[derive(Debug, Subcommand)]

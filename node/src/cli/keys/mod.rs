@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand, ValueEnum};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::{files, text};
 use ganglion_types::Hotkey;
 use serde_json::{Value, json};
@@ -17,7 +18,6 @@ use serde_json::{Value, json};
 use self::history::HistoryCommand;
 use super::common::address;
 use super::common::password::PasswordArgs;
-use super::exit::Failure;
 use super::{Global, output};
 use crate::keys::{
     KeyError, KeyFile, KeyKind, KeyPair, Password, Phrase, SecretUri, WordCount, peer_id,

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_storage::{SigningStatus, inspect, write_local};
 use ganglion_subnet::participant::resume_mark;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
@@ -9,7 +10,6 @@ use serde_json::json;
 
 use crate::api::types::Status;
 use crate::cli::common::stopped_node::NodeArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::node::NodeError;
@@ -44,7 +44,7 @@ pub(crate) struct ResumeArgs {
 pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     let subnet = manifest.subnet_id();
-    let hotkey = crate::stopped::hotkey(&config)?;
+    let hotkey = ganglion_admin::stopped::hotkey(&config)?;
     let record = Record::read(&config, subnet, &hotkey)?;
     let epoch = args.epoch.unwrap_or(record.open);
 

@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, FileError};
 use ganglion_base::text;
 
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::keys::{KeyError, SecretUri, read_secret};
 

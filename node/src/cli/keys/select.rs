@@ -2,13 +2,13 @@
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock_settings;
 use serde_json::json;
 
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::common::{address, settings};
-use crate::cli::exit::Failure;
 use crate::cli::steps::running::{service_keys, store};
 use crate::cli::{Global, output};
 use crate::config::{ConfigArgs, FILE_NAME, MANIFEST_NAME};

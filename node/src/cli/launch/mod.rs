@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_config::invitation::{Invitation, PeerAddress, Scope};
 use ganglion_p2p::has_ipv6;
@@ -26,7 +27,6 @@ use super::steps::project::tested::{self, Tested};
 use super::steps::subnet::heats;
 use super::steps::subnet::model::Model;
 use crate::cli::common::local_nodes;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Source;
 use crate::{manifest, models, units};

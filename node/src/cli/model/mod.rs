@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError, shell_word};
 use ganglion_base::text::line;
 use serde_json::json;
@@ -17,7 +18,6 @@ use super::steps::subnet::model::{Model, chosen_track, track_params};
 use super::steps::subnet::tracks;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output, paths};
 
 #[derive(Debug, Subcommand)]

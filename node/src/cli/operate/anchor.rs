@@ -8,10 +8,10 @@ use clap::Subcommand;
 use comfy_table::Cell;
 use ganglion_api::types::{AnchorStatus, DailyCost, FlightSeen};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::http::BODY_BYTES_MAX;
 

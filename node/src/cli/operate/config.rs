@@ -1,10 +1,10 @@
 //! `ganglion config`: shows a node's effective settings and their sources.
 
 use clap::Subcommand;
+use ganglion_base::exit::Failure;
 use serde_json::{Value, json};
 
 use crate::cli::common::settings::resolve;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, SETTINGS, Shown, Source};
 

@@ -3,12 +3,13 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_admin::owner;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::counted;
 use serde_json::json;
 
 use crate::cli::common::local_nodes::shared_hotkey_warning;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
 use crate::doctor::{self, Level, Report};
@@ -42,14 +43,14 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let runtime = runtime.map_err(anyhow::Error::new)?;
 
     let home = global.home();
-    let env = crate::last_run::environment(&args.config, &home);
+    let env = ganglion_admin::last_run::environment(&args.config, &home);
     let mut config = crate::config::resolve(&args.config, &home, &env);
     if let Ok(config) = &mut config {
         let bootnodes = config.bootnodes.clone();
         config.follow_relaunch();
         // After a relaunch, skip the parent subnet's bootnodes, which are expected to be gone.
         config.bootnodes = bootnodes;
-        if !doctor::is_of_another_user(&config.data_dir) {
+        if !owner::is_of_another_user(&config.data_dir) {
             ganglion_worker::recall_interpreter(&config.data_dir);
         }
     }

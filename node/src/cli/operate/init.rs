@@ -4,6 +4,7 @@ use std::fs::File;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock_settings;
 use ganglion_config::intended_role;
@@ -13,7 +14,6 @@ use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
 
 use crate::cli::common::{address, local_nodes};
-use crate::cli::exit::Failure;
 use crate::cli::steps::running::store::stored_settings;
 use crate::cli::steps::signing::role::RoleFlag;
 use crate::cli::{Global, output};
@@ -107,7 +107,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     write_settings(&file, &given)?;
     args.role.map(|role| intended_role::write(&data_dir, role.into())).transpose()?;
     ganglion_worker::remember_interpreter(&data_dir)?;
-    crate::service::directory::remember(&config)?;
+    ganglion_admin::service::directory::remember(&config)?;
 
     // Resolve the settings again without flags, to check that `run` can load them.
     let without_flags = ConfigArgs {

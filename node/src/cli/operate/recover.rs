@@ -4,14 +4,14 @@ use std::path::Path;
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_admin::recover::{Diagnosis, Finding, Options, diagnose, diagnose_unpacked, repair};
+use ganglion_base::exit::Failure;
 use ganglion_types::Manifest;
 use serde_json::json;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::recover::{Diagnosis, Finding, Options, diagnose, diagnose_unpacked, repair};
 
 /// Diagnose and repair a node's data
 #[derive(Debug, Args)]

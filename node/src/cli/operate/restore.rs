@@ -7,7 +7,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_admin::backup::format::{self, Header, Part, Summary, damaged};
+use ganglion_admin::backup::{io_error, links};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::files::layout::is_parent_dir;
@@ -18,12 +21,9 @@ use ganglion_types::Hotkey;
 use serde_json::json;
 
 use super::backup::{peers, warn, warn_of_damage};
-use crate::backup::format::{self, Header, Part, Summary, damaged};
-use crate::backup::{io_error, links};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::common::{settings, terminal};
-use crate::cli::exit::Failure;
 use crate::cli::operate::recover;
 use crate::cli::steps::running::store;
 use crate::cli::{Global, output};
@@ -68,7 +68,7 @@ pub(crate) fn run(global: &Global, args: &RestoreArgs) -> Result<(), Failure> {
     } else {
         Box::new(File::open(&args.file).map_err(io_error("read", &args.file))?)
     };
-    if crate::doctor::is_of_another_user(&dir) {
+    if ganglion_admin::owner::is_of_another_user(&dir) {
         let message =
             format!("{} belongs to another user, who could not read root's files", dir.display());
         return Err(Failure::input(Code::RESTORE_REFUSED, message)

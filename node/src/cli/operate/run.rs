@@ -1,9 +1,9 @@
 //! `ganglion run`.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::cli::steps::running::serve::{self, RunArgs};
 
 #[derive(Debug, Args)]

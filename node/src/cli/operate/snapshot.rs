@@ -6,6 +6,7 @@ use std::sync::Arc;
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_persist::snapshots::{BadSnapshot, Checkpoint, Loaded, commit_of, import_bytes, load};
 use ganglion_persist::{creation_time, restart};
@@ -15,7 +16,6 @@ use ganglion_types::{Canonical as _, Snapshot, limits};
 use serde_json::json;
 
 use crate::cli::common::tables::{Rows, short_hash};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
 use crate::manifest;

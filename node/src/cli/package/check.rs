@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use ganglion_config::settings::HostArgs;
 use ganglion_package::{Host, Packed, Workspace, check_marking, scratch};
 use ganglion_play::{Plan, check_track, with_package_hint};
 use serde_json::json;
 
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::publishing;
 use crate::cli::steps::project::rounds::RoundArgs;
 use crate::cli::steps::project::stopping::until_stopped;

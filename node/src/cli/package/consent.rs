@@ -123,7 +123,7 @@ pub(super) fn withdraw(global: &Global, args: &WithdrawArgs) -> Result<(), Failu
 
 /// Queries the packages of the node in `dir`. Returns `None` if it is not running.
 fn running_packages(dir: &Path) -> Option<SubnetPackages> {
-    let address = reachable(crate::http::announced(dir)?);
+    let address = reachable(ganglion_api::announced(dir)?);
     Client::new(&address.to_string()).ok()?.package().ok()
 }
 

@@ -1,6 +1,5 @@
 //! `ganglion package pack`, and the packing behind `subnet new --package` and `subnet revise --package`.
 
-use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 
 use clap::Args;

@@ -3,6 +3,7 @@
 use clap::Args;
 use ganglion_api::StatementQuery;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::lock_settings;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, parse_tokens, show_tokens};
 use ganglion_runtime::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_budget};
@@ -11,7 +12,6 @@ use serde_json::json;
 use super::{Agreement, Own, Prize, chain_failure, describe, setup_failure};
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::lines::columns;
 use crate::cli::steps::prizes::payee::prizes;
 use crate::cli::{Global, output};

@@ -3,6 +3,7 @@
 use clap::Args;
 use ganglion_api::PrizesReport;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_chain::prize::{
     Account, COIN_DECIMALS, SLICES_MAX, Sponsoring, Terms, parse_tokens, show_tokens,
 };
@@ -14,7 +15,6 @@ use super::{
     Agreement, Own, Prize, RISKS, accept, chain_failure, describe, show, sponsor_warnings,
 };
 use crate::cli::common::api::ApiArgs;
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::lines::columns;
 use crate::cli::steps::prizes::payee::prizes;
 use crate::cli::{Global, output};

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_chain::prize::{
     Account, COIN_DECIMALS, Call, Sponsoring, Terms, expected_gas, fee_cap_text, show_tokens,
 };
@@ -10,7 +11,6 @@ use ganglion_chain::{AnchorError, Reason};
 
 use super::chain_failure;
 use super::wait::wait;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 
 /// How long a transaction may wait before it is replaced.

@@ -14,6 +14,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use ganglion_api::{PrizeFit, PrizeRow, PrizesReport};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_chain::AnchorError;
 use ganglion_chain::prize::{
     Account, Head, Holdings, Sponsoring, Terms, fee_cap_text, show_tokens,
@@ -23,7 +24,6 @@ use ganglion_runtime::prizes::{
 };
 
 use crate::cli::common::api::ApiArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_time;
 

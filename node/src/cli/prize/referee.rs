@@ -2,6 +2,7 @@
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_chain::AnchorError;
 use ganglion_chain::prize::{COIN_DECIMALS, fee_cap_text, show_tokens};
 use ganglion_runtime::prizes::{
@@ -12,7 +13,6 @@ use zeroize::Zeroizing;
 
 use super::{chain_failure, data_dir, setup_failure};
 use crate::cli::common::api::ApiArgs;
-use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
 
 const FEE_CAP_GWEI: u64 = 100;
@@ -81,7 +81,7 @@ pub(super) fn run(global: &Global, args: &RefereeArgs) -> Result<(), Failure> {
     }
     if is_new {
         let mut secret = Zeroizing::new([0; 32]);
-        getrandom::fill(&mut *secret).map_err(no_randomness)?;
+        getrandom::fill(&mut *secret).map_err(Failure::no_randomness)?;
         write_prize_file(&dir, RefereeSettings::KEY, &Zeroizing::new(hex::encode(*secret)))?;
         keep_referee_key(&dir, &global.home())?;
     }

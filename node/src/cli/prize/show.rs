@@ -3,6 +3,7 @@
 use clap::Args;
 use ganglion_api::{PrizePay, PrizeRow};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_chain::prize::{Account, Call, Sponsoring};
 use ganglion_runtime::prizes::{
@@ -15,7 +16,6 @@ use super::{Prize, chain_failure, data_dir, describe, setup_failure};
 use crate::api::Client;
 use crate::cli::common::address;
 use crate::cli::common::api::ApiArgs;
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::lines::{columns, own_coldkey};
 use crate::cli::steps::prizes::pay::Pay;
 use crate::cli::steps::prizes::payee::{known_notes, prizes};

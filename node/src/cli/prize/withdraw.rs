@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, Call, Sponsoring, show_tokens};
 use ganglion_chain::{AnchorError, Prepared};
 use ganglion_runtime::prizes::RefereeSettings;
@@ -13,7 +14,6 @@ use super::wait::wait;
 use super::{Own, Prize, chain_failure, setup_failure};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::terminal::confirm;
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::lines::columns;
 use crate::cli::{Global, output};
 use crate::units::show_time;

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_types::ParamValue::{self, Table};
 use ganglion_types::package::PARAM;
 use ganglion_types::{TaskParams, Track, Tracks};
 use serde::{Deserialize, Serialize};
 
-use crate::cli::exit::Failure;
 use crate::cli::steps::subnet::tracks;
 use crate::manifest::params::render_value;
 

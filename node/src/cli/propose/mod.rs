@@ -8,6 +8,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::{Exit, Failure};
 use ganglion_config::package::{self, Consent};
 use ganglion_config::parameters;
 use ganglion_config::settings::HostArgs;
@@ -32,7 +33,6 @@ use super::steps::voting::sending;
 use super::steps::voting::task_params::{self, params_change};
 use super::steps::voting::voter::{Voter, VoterArgs};
 use crate::api::types::RevisionRow;
-use crate::cli::exit::{Exit, Failure};
 use crate::cli::{Global, output};
 use crate::manifest::params::Assignment;
 use crate::units::{show_millionths, show_ms};

@@ -1,11 +1,11 @@
 //! Keeps `test_size` in line with a project's test sets. A size that somebody has stated, in the
 //! project or by a revision, is never replaced with a count.
 
+use ganglion_base::exit::Failure;
 use ganglion_play::TestSet;
 use ganglion_types::Manifest;
 
 use super::merge::{Merge, Versions};
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::project::lineup::{Project, set_test_size};
 

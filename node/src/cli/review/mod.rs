@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent};
 use ganglion_types::Operation;
@@ -23,7 +24,6 @@ use super::steps::voting::{admission, sending, upgrade};
 use crate::api::Client;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::syncing::synced_status;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// The lines of a diff that are shown unasked.

@@ -3,13 +3,13 @@
 use clap::Args;
 use ganglion_api::invitation::InvitationReport;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::address_warning;
 use ganglion_config::invitation::{Invitation, InvitationError, PeerAddress, Scope};
 use ganglion_persist::snapshots::Checkpoint;
 use serde_json::json;
 
 use crate::cli::common::api::{ApiArgs, with_hint};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// Print an invitation with which others join a running subnet.

@@ -12,6 +12,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::{GenesisParticipant, Hotkey, Rao, Role};
 use serde_json::json;
 
@@ -20,7 +21,6 @@ use super::common::address;
 use super::common::api::ApiArgs;
 use super::common::names::checked_name;
 use super::common::password::PasswordArgs;
-use super::exit::Failure;
 use super::steps::subnet::drafting;
 use super::{Global, output};
 use crate::keys::{KeyFile, KeyKind};

@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::Access;
 use ganglion_config::manifest::parse_participants;
 use ganglion_testnet::spec::{Flags, Spec};
 use ganglion_types::{GenesisTracks, Manifest};
 use serde_json::json;
 
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::tested::{self, Tested};
 use crate::cli::steps::subnet::drafting::{NewArgs, build};
 use crate::cli::steps::subnet::{genesis_keys, safety};

@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_api::types::InForce;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_config::{TrackChanges, parameters};
 use ganglion_consensus::ledger::{OWNER_DELAY, closes_registration};
@@ -11,7 +12,6 @@ use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
 use crate::cli::common::tables::units;
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::fork_trial::require_forks;
 use crate::cli::steps::project::joined::Joined;
 use crate::cli::steps::signing::balances;

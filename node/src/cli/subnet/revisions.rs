@@ -6,13 +6,13 @@ use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::TrackRule;
 use ganglion_api::types::{InForce, Revisions};
+use ganglion_base::exit::Failure;
 
 use crate::api::types::RevisionRow;
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, units};
-use crate::cli::exit::Failure;
 use crate::cli::steps::subnet::fields::with_duration;
 use crate::cli::steps::subnet::tracks;
 use crate::cli::steps::voting::revisions::{changes, support};

@@ -3,12 +3,12 @@
 use std::fmt::Write as _;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::manifest::table_values;
 use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 
 use super::json::manifest_json;
 use super::{ShowArgs, relaunch};
-use crate::cli::exit::Failure;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::steps::subnet::model::Model;
 use crate::cli::steps::subnet::{

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args};
+use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
 use ganglion_testnet::spec::{Flags, Spec, image_name};
@@ -10,7 +11,6 @@ use ganglion_testnet::{Export, Exported, Target, deployment};
 use serde_json::json;
 
 use crate::cli::common::archive::LISTED_MAX;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units;
 

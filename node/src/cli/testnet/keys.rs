@@ -3,11 +3,11 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use ganglion_testnet::deployment::{self, DeploymentBundle};
 use ganglion_testnet::spec::{self, Flags, Spec};
 use serde_json::json;
 
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units;
 

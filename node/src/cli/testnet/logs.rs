@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_testnet::{process, spec};
 use serde_json::{Value, json};
@@ -15,7 +16,6 @@ use tokio::net::unix::pipe::Sender;
 use tokio::time::timeout;
 
 use super::{DirArgs, POLL, read_state};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 #[derive(Debug, Args)]

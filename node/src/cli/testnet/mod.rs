@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::paths;
 use ganglion_config::settings::HostArgs;
 use ganglion_testnet::control::{self, ControlError, Order};
@@ -24,7 +25,6 @@ use ganglion_testnet::up::Options;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output, signals};
 use crate::units;
 

@@ -4,10 +4,9 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_testnet::report::{Format, Report, ReportFile};
-
-use crate::cli::exit::Failure;
 
 #[derive(Debug, Args)]
 pub(super) struct ReportArgs {

@@ -1,12 +1,12 @@
 //! `ganglion delegate`, `undelegate` and `take`: stake delegated to another owner's validator.
 
 use clap::{Arg, Args};
+use ganglion_base::exit::Failure;
 use ganglion_types::{Operation, Rao};
 use serde_json::json;
 
 use crate::cli::Global;
 use crate::cli::common::address::own_hotkey;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::describe::percent;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};

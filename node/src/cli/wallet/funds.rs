@@ -1,11 +1,11 @@
 //! `ganglion stake`, `unstake` and `transfer`: moving a coldkey's funds.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use ganglion_types::{Operation, Rao};
 
 use crate::cli::Global;
 use crate::cli::common::address::coldkey;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::receiver::{ConfirmArgs, Receiver};
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};

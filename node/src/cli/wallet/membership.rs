@@ -2,12 +2,12 @@
 
 use clap::Args;
 use ganglion_api::states::NodeRole;
+use ganglion_base::exit::Failure;
 use ganglion_types::{Operation, Role};
 use serde_json::json;
 
 use crate::cli::Global;
 use crate::cli::common::address::given_or_only;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::lead_warning::LeadArgs;
 use crate::cli::steps::signing::role::{self, RoleFlag, SeedArgs};

@@ -4,20 +4,20 @@ use clap::Args;
 use ganglion_api::OutcomeKind;
 use ganglion_api::states::OpState;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_types::ItemId;
+use ganglion_wallet::check;
+use ganglion_wallet::journal::{Entry, Journal};
+use ganglion_wallet::signed::Signed;
+use ganglion_wallet::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use serde_json::json;
 
 use crate::api::types::{OpStatus, Status};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::describe::operation_text;
-use crate::cli::steps::signing::journal::{Entry, Journal};
 use crate::cli::steps::signing::lead_warning::{self, LeadArgs};
-use crate::cli::steps::signing::sending::check;
-use crate::cli::steps::signing::signed::Signed;
-use crate::cli::steps::signing::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use crate::cli::{Global, output};
 
 /// Show whether a signed operation (a transaction) took effect.
@@ -55,7 +55,11 @@ fn parse_id(id: &str) -> Result<ItemId, &'static str> {
 
 pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> {
     let id = args.id.to_hex();
-    let recorded = Journal::find(&global.home(), &id);
+    let recorded = Journal::find(
+        &global.home(),
+        &id,
+        &crate::cli::steps::signing::sending::Terminal::of(global),
+    );
     if args.forget {
         return forget(global, &id, recorded.and_then(|(_, _, entry)| entry));
     }

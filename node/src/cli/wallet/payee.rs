@@ -1,9 +1,9 @@
 //! `ganglion payee`: signs and publishes the account that a coldkey's prizes go to.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 
 use crate::cli::common::address::coldkey_or_default;
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::payee::{
     Payee, describe, known_notes, print, publish, refused, sign,
 };
@@ -64,7 +64,9 @@ pub(crate) fn run(global: &Global, args: &PayeeArgs) -> Result<(), Failure> {
 
     let coldkey = match &args.coldkey {
         Some(name) => crate::cli::common::address::coldkey(global, name)?.to_string(),
-        None => sender.member(&crate::cli::common::address::hotkey(global, hotkey)?)?.coldkey,
+        None => {
+            sender.wallet().member(&crate::cli::common::address::hotkey(global, hotkey)?)?.coldkey
+        }
     };
     let mut notes = Vec::from_iter(known_notes(&sender.client)?.into_values());
     notes.retain(|note| note.coldkey.to_string() == coldkey);

@@ -4,7 +4,7 @@ use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_api::submissions::Records;
 use ganglion_base::diagnostics::Code;
-use ganglion_types::Operation;
+use ganglion_base::exit::Failure;
 use ganglion_types::extensions::RECORD_VALUE_BYTES;
 use serde_json::json;
 
@@ -14,8 +14,6 @@ use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::names::checked_name;
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::{Global, output};
 
@@ -90,8 +88,7 @@ fn change(global: &Global, args: &RecordArgs, value: &str) -> Result<(), Failure
                 .with_hint("List the records with `ganglion record list`."));
         }
     }
-    let record = Operation::SetRecord { name: args.name.clone(), value: value.into() };
-    sender.send(&signer, record, |_| Ok(balances::summary("", "name", json!(args.name))))
+    sender.set_record(&signer, &args.name, value)
 }
 
 /// Fetches all pages of records.

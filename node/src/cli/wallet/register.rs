@@ -1,9 +1,9 @@
 //! `ganglion register`.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::cli::steps::registering::register::{RegisterArgs, register};
 
 #[derive(Debug, Args)]

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use ganglion_api::states::NodeRole;
+use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
 
 use crate::cli::common::api::hotkey;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::consent::{self, ConsentArgs, Consenter};
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
@@ -82,7 +82,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
 
 /// Warns if the subnet cannot certify epochs without this validator, whose node stops signing.
 fn warn_of_halt(sender: &Sender<'_>, hotkey: &Hotkey) {
-    let Some(row) = sender.member(hotkey).ok().filter(|row| row.permit) else { return };
+    let Some(row) = sender.wallet().member(hotkey).ok().filter(|row| row.permit) else { return };
     let stake = u128::from(row.stake_rao.0);
     let total = u128::from(sender.status.stake_total_rao.0.max(1));
     if crate::safety::power(stake, total).is_some() {

@@ -2,13 +2,13 @@
 
 use clap::{Args, ValueEnum};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
 
 use crate::api::Client;
 use crate::cli::common::address::own_hotkey;
 use crate::cli::common::api::hotkey;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
 use crate::cli::steps::voting::admission::send_admission;

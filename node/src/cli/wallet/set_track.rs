@@ -1,8 +1,8 @@
 //! `ganglion set-track`: moves a miner to another track.
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 
-use crate::cli::exit::Failure;
 use crate::cli::steps::registering::track::ensure;
 use crate::cli::steps::signing::lead_warning::LeadArgs;
 use crate::cli::steps::signing::sending::{SendArgs, Sender};

@@ -6,6 +6,7 @@ use ganglion_api::seats::Seats;
 use ganglion_api::states::NodeRole;
 use ganglion_api::types::Amount;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 
 use crate::api::account_history::Earnings;
 use crate::api::types::Account;
@@ -14,7 +15,6 @@ use crate::cli::common::api::{ApiArgs, coldkey, short, with_hint};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, short_units, units};
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::pay::Pay;
 use crate::cli::steps::signing::describe::percent;
 use crate::cli::steps::signing::receiver::hotkey_role;

@@ -6,13 +6,13 @@ use std::path::PathBuf;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_openai::SET_MODEL_ADVICE;
 use serde_json::{Value, json};
 
 use crate::api::params_json;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::manifest::params::Assignment;
 use crate::models::ServerOptions;

@@ -9,6 +9,7 @@ use std::time::Instant;
 
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_package::worker_spec;
 use ganglion_play::{
     DECLARE_LIVE_DATA, Plan, Started, check_weigh, command_of, failed, first_start, play,
@@ -19,13 +20,12 @@ use serde_json::json;
 
 use self::project::TestedProject;
 use self::submission::SubmissionArgs;
+use super::common::api::ApiArgs;
 use super::steps::joining::self_test::SelfTestArgs;
 use super::steps::project::joined::Joined;
 use super::steps::project::rounds::RoundArgs;
 use super::steps::project::stopping::until_stopped;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::dev::{self, DevArgs};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::models::{self, DEFAULT_PACK};
 
@@ -131,6 +131,20 @@ struct CheckArgs {
     submission: SubmissionArgs,
 }
 
+impl WorkerArgs {
+    /// Returns the flags of a `worker check` that names nothing to check, which means the project.
+    pub(crate) fn project_check(&self) -> Option<&ApiArgs> {
+        let (Some(WorkerCommand::Check(args)), None) = (&self.command, &self.name) else {
+            return None;
+        };
+        let names_nothing = args.command.is_empty()
+            && args.submission.submission.is_none()
+            && args.rounds == RoundArgs::default()
+            && !args.scorer;
+        names_nothing.then_some(&args.submission.api)
+    }
+}
+
 pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
     match (args.command, args.name) {
         (Some(_), Some(name)) => {
@@ -173,14 +187,9 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
         return Box::pin(submission::check(global, path, args)).await;
     }
     let api = &args.submission.api;
-    let is_plain = args.rounds == RoundArgs::default() && !args.scorer;
-    if args.command.is_empty() && !is_plain {
+    if args.command.is_empty() {
         return Err(Failure::input(Code::USAGE, "no worker was named")
             .with_hint("Add its command after --, or run `ganglion dev` in a project."));
-    }
-
-    if args.command.is_empty() {
-        return Box::pin(dev::play(global, &DevArgs::once(api.clone()))).await;
     }
 
     let uses_node =

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::package::{FILE_NAME, Project};
 use ganglion_config::paths::command::make_absolute;
 use ganglion_config::settings::HostArgs;
@@ -13,7 +14,6 @@ use ganglion_testnet::spec::Model;
 use ganglion_worker::Program;
 
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::tested::{Tested, is_downloaded};
 use crate::cli::{Global, output};
 

@@ -1,10 +1,10 @@
 //! `ganglion worker self-test`: examines a miner's model server against a subnet's rules.
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_runtime::rounds::workers::server_options;
 use serde_json::json;
 
-use crate::cli::exit::Failure;
 use crate::cli::steps::joining::self_test::{Rules, SelfTestArgs, examine, first_failure, render};
 use crate::cli::{Global, output};
 use crate::config::Config;

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::paths::command::expand_home;
 use ganglion_package::scratch;
 use ganglion_play::{Comparison, Contestant, Plan, compare, evaluate};
@@ -13,7 +14,6 @@ use super::CheckArgs;
 use super::project::TestedProject;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::joined::Joined;
 use crate::cli::steps::project::rival::{Leaders, RivalArgs};
 use crate::cli::steps::project::rounds::command_words;

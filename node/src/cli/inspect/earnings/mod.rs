@@ -7,6 +7,7 @@ mod time;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::units::show_time;
 use ganglion_types::Rao;
 
@@ -15,7 +16,6 @@ use self::statement::Statement;
 use self::time::Bound;
 use super::epoch::audit::SourceArgs;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// Total a period's pay by coldkey, and divide a sponsor's prize.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use ganglion_api::{StatementPage, StatementQuery};
+use ganglion_base::exit::Failure;
 use ganglion_chain::prize::Note;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::restart::stored_state;
@@ -17,7 +18,6 @@ use super::EarningsArgs;
 use super::statement::statement_error;
 use crate::api::Client;
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::cli::inspect::epoch::audit::{REQUEST_TIMEOUT, StoppedNode};
 use crate::cli::steps::prizes::payee::known_notes;
 use crate::node::NodeError;

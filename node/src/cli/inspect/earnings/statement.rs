@@ -7,6 +7,7 @@ use ganglion_api::{
     StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
 };
 use ganglion_base::diagnostics::{Code, Diagnose as _};
+use ganglion_base::exit::Failure;
 use ganglion_chain::prize::Note;
 use ganglion_types::{Coldkey, Rao};
 use serde::Serialize;
@@ -17,7 +18,6 @@ use crate::api::ApiError;
 use crate::api::types::Amount;
 use crate::cli::common::api::with_hint;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
 
 const COLDKEYS_MAX: usize = 100_000;
 /// A track has one range of unsettled epochs, unless it settles or its emission stops meanwhile.

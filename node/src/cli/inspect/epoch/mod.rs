@@ -8,6 +8,7 @@ use std::fmt::Write as _;
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
 use ganglion_api::ApiError;
+use ganglion_base::exit::Failure;
 use ganglion_runtime::proofs::audit::ASK_AN_ARCHIVE;
 
 use super::{marking, payout};
@@ -18,7 +19,6 @@ use crate::api::types::{Amount, EpochDetail, EpochSummary};
 use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, share, short_hash, short_units, units, wrapped};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::units::show_time;
 

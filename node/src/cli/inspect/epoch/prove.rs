@@ -3,6 +3,7 @@
 use clap::Args;
 use ganglion_api::ProofCut;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_chain::Found;
 use ganglion_persist::restart::stored_state;
@@ -16,7 +17,6 @@ use serde_json::Value;
 use super::audit::{REQUEST_TIMEOUT, SourceArgs, StoppedNode, TIMEOUT_HINT};
 use crate::cli::common::address::{coldkey, hotkey};
 use crate::cli::common::api::with_hint;
-use crate::cli::exit::Failure;
 use crate::cli::inspect::anchor_chain::{ChainArgs, block_on, chain_failure};
 use crate::cli::{Global, output};
 use crate::node::NodeError;

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use clap::Args;
 use ganglion_api::TrackOutcome;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::footprint::{self, quoting_bytes};
 use ganglion_base::text;
 use ganglion_consensus::ledger::{ResultExtensions, ResultRow, State};
@@ -20,7 +21,6 @@ use serde_json::{Value, json};
 
 use crate::api::competition::PayoutOutcome;
 use crate::api::types::MarkingReport;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::manifest;
 

@@ -6,19 +6,19 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_admin::backup::contents::{self, Group};
+use ganglion_admin::backup::format::{Header, SCHEMA, Trailer, Writer};
+use ganglion_admin::backup::{copy, damage, io_error, links};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_runtime::least_history;
 use ganglion_storage::{Expected, held_epochs};
 use serde::Serialize;
 
-use crate::backup::contents::{self, Group};
-use crate::backup::format::{Header, SCHEMA, Trailer, Writer};
-use crate::backup::{copy, damage, io_error, links};
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::keys::KeyFile;
 use crate::units::show_bytes;

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_api::states::NodeRole;
+use ganglion_base::exit::Failure;
 use ganglion_p2p as p2p;
 use ganglion_storage::Store;
 use ganglion_types::{Body, Canonical as _, Item, PeerRecord, SubnetId, limits};
 
 use crate::api::types::Peer;
 use crate::api::{Client, reachable};
-use crate::cli::exit::{Failure, no_randomness};
 use crate::config::Config;
 use crate::keys::KeyFile;
 use crate::node::NodeError;
@@ -43,7 +43,7 @@ pub(crate) fn store(mut store: Store, records: &[String]) -> Result<(), NodeErro
 pub(super) fn addresses(config: &Config, records: &[Vec<u8>]) -> Vec<String> {
     let ask = |address| Client::new(&reachable(address).to_string()).ok()?.peers().ok();
     let mut peers: Vec<Peer> =
-        crate::http::announced(&config.data_dir).and_then(ask).unwrap_or_default();
+        ganglion_api::announced(&config.data_dir).and_then(ask).unwrap_or_default();
     peers.retain(|peer| peer.connected);
     peers.sort_by_key(|peer| (peer.role != NodeRole::Validator, peer.uid.is_none()));
     let mut peers: Vec<_> = peers.into_iter().map(|peer| (peer.peer_id, peer.addresses)).collect();
@@ -77,7 +77,7 @@ pub(crate) fn answering(subnet: SubnetId, addresses: &[String]) -> Result<Vec<St
         return Ok(Vec::new());
     }
     let mut secret = [0; 32];
-    getrandom::fill(&mut secret).map_err(no_randomness)?;
+    getrandom::fill(&mut secret).map_err(Failure::no_randomness)?;
     let settings = p2p::Config {
         bootnodes: addresses.iter().take(p2p::limits::BOOTNODES_MAX).cloned().collect(),
         discover: false,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{Access, FileError};
 use ganglion_persist::archive::{self, ArchiveError, Moved, cut_in};
 use ganglion_persist::snapshots::Checkpoint;
@@ -16,7 +17,6 @@ use serde_json::json;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::node::NodeError;
 use crate::units::show_bytes;

@@ -3,11 +3,11 @@
 use std::path::Path;
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use ganglion_storage::{OpenError, sizes};
 use serde_json::json;
 
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::node::NodeError;
 use crate::units::show_bytes;

@@ -5,6 +5,8 @@ use std::ops::RangeInclusive;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_admin::stopped::hotkey;
+use ganglion_base::exit::Failure;
 use ganglion_persist::waits_for_peer;
 use ganglion_storage::history::certificate_log;
 use ganglion_storage::{
@@ -15,11 +17,9 @@ use serde_json::{Value, json};
 
 use crate::cli::common::stopped_node::{NodeArgs, status};
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::node::NodeError;
-use crate::stopped::hotkey;
 use crate::units::show_bytes;
 
 #[derive(Debug, Args)]

@@ -6,9 +6,9 @@ pub(crate) mod info;
 mod verify;
 
 use clap::Subcommand;
+use ganglion_base::exit::Failure;
 
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 
 /// Inspect, verify and back up a node's data.
 #[derive(Debug, Subcommand)]

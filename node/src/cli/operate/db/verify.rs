@@ -3,20 +3,20 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_admin::backup::damage::beside_store;
+use ganglion_admin::recover::damaged_files;
+use ganglion_admin::relaunch::handover;
 use ganglion_base::diagnostics::{Code, Diagnostic};
+use ganglion_base::exit::Failure;
 use ganglion_base::text::counted;
 use ganglion_persist::verify::{Verified, Walk, verify};
 use ganglion_storage::{OpenError, Recovered, SigningStatus};
 use serde_json::json;
 
-use crate::backup::damage::beside_store;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::node::NodeError;
-use crate::recover::damaged_files;
-use crate::relaunch::handover;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct VerifyArgs {

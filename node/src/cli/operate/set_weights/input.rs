@@ -6,13 +6,12 @@ use std::path::Path;
 
 use ganglion_api::own_weights::SetWeights;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files;
 use serde::Deserialize;
 use serde::de::{Deserializer as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
-
-use crate::cli::exit::Failure;
 
 /// Size limit of the input, enough for a vector of 4,096 hotkeys.
 const FILE_BYTES: u64 = 1 << 20;

@@ -7,11 +7,11 @@ use std::path::PathBuf;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_base::exit::Failure;
 
 use self::input::{parse_json, parse_pairs, read};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 #[derive(Debug, Args)]

@@ -9,6 +9,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_base::text::line;
 use ganglion_runtime::status::quorum::stake_to_certify;
+use ganglion_wallet::tracker::PAUSE;
 
 use super::record::has_heats;
 use super::status::{access, holders, on_track, status_text, to_json};
@@ -17,7 +18,6 @@ use super::terms::submission_error;
 use crate::api::Client;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::steps::signing::tracker::PAUSE;
 use crate::cli::{Global, output};
 use crate::units::show_bytes;
 

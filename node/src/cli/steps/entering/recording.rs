@@ -12,17 +12,17 @@ use ganglion_base::pause;
 use ganglion_config::pow::{self, Progress, Search};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{Digest, Operation, RegistryOp};
+use ganglion_wallet::Signer;
+use ganglion_wallet::journal::Journal;
+use ganglion_wallet::nonces::valid_until;
+use ganglion_wallet::signed::Signed;
+use ganglion_wallet::tracker::{PAUSE, Resolution, Stall};
 
 use super::terms::terms;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::no_randomness;
 use crate::cli::output;
 use crate::cli::steps::registering::register::progress_text;
-use crate::cli::steps::signing::journal::Journal;
-use crate::cli::steps::signing::nonces::valid_until;
-use crate::cli::steps::signing::sending::{Sender, Signer};
-use crate::cli::steps::signing::signed::Signed;
-use crate::cli::steps::signing::tracker::{PAUSE, Resolution, Stall};
+use crate::cli::steps::signing::sending::Sender;
 use crate::keys::KeyPair;
 
 /// How often the difficulty is read again during the search.
@@ -49,13 +49,13 @@ impl Recorder<'_> {
         is_needed: impl FnOnce() -> Result<bool, Failure>,
     ) -> Result<(), Failure> {
         let sender = self.sender;
-        let journal = sender.journal(&self.signer.public);
+        let journal = sender.wallet().journal(&self.signer.public);
         if let Some((tracker, resolution)) =
-            sender.resume(&journal, self.signer, &self.operation(0))?
+            sender.wallet().resume(&journal, self.signer, &self.operation(0))?
         {
             return tracker.close(&resolution, "");
         }
-        let nonce = sender.nonces(self.signer)?.due;
+        let nonce = sender.wallet().nonces(self.signer)?.due;
         let (pow_nonce, difficulty) = self.work(nonce)?;
         if !is_needed()? {
             return Ok(());
@@ -76,7 +76,7 @@ impl Recorder<'_> {
     fn send(&self, journal: &Journal, signed: Signed, difficulty: u64) -> Result<(), Failure> {
         let lock = journal.lock()?;
         let entry = journal.record(&signed);
-        let mut tracker = self.sender.tracker(journal, signed, entry);
+        let mut tracker = self.sender.wallet().tracker(journal, signed, entry);
         let refused = tracker.submit(true);
         drop(lock);
         let resolution = refused
@@ -143,7 +143,7 @@ impl Recorder<'_> {
                     _ => ControlFlow::Continue(()),
                 }
             };
-            let start = getrandom::u64().map_err(no_randomness)?;
+            let start = getrandom::u64().map_err(Failure::no_randomness)?;
             match pow::search(&challenge, difficulty, start, self.threads, watch) {
                 Search::Found(solution) => return Ok((solution, difficulty)),
                 Search::Stopped(now) => difficulty = now,

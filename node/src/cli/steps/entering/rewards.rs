@@ -26,7 +26,7 @@ impl Owner {
     pub(super) fn find(args: &SubmitArgs, sender: &Sender<'_>) -> Result<Self, Failure> {
         let global = sender.global;
         let hotkey = own_hotkey(sender)?;
-        let registered = sender.member(&hotkey).ok().map(|row| row.coldkey);
+        let registered = sender.wallet().member(&hotkey).ok().map(|row| row.coldkey);
         let names_it = |name: &String| {
             coldkey(global, name).is_ok_and(|key| Some(key.to_string()) == registered)
         };

@@ -1,64 +1,47 @@
-//! Runs `register`, `stake`, `submit` and others against the node that `ganglion join` started.
+//! Registers, stakes, submits and publishes through the node that `ganglion join` started.
 
-use std::ffi::OsString;
 use std::path::Path;
 
-use clap::{Args, FromArgMatches as _, Subcommand as _};
 use ganglion_api::ApiToken;
-use ganglion_base::diagnostics::Code;
-use ganglion_types::{Coldkey, Rao, Role};
+use ganglion_base::exit::Failure;
+use ganglion_types::{Coldkey, Operation, Rao, Role};
 
 use super::enroll::Enrollment;
 use super::keys;
 use crate::api::Client;
+use crate::cli::common::api::ApiArgs;
+use crate::cli::common::password::PasswordArgs;
 use crate::cli::common::terminal;
-use crate::cli::exit::Failure;
 use crate::cli::output;
-use crate::cli::steps::entering::submit;
-use crate::cli::steps::prizes::payee::Payee;
-use crate::cli::steps::registering::register;
-use crate::cli::steps::signing::staking;
-use crate::cli::wallet::record::{self, RecordCommand};
-use crate::cli::wallet::{payee, set_track};
+use crate::cli::steps::entering::submit::{SubmitArgs, submit};
+use crate::cli::steps::prizes::payee::{Payee, publish};
+use crate::cli::steps::registering::register::{RegisterArgs, register};
+use crate::cli::steps::registering::track;
+use crate::cli::steps::signing::consent::ConsentArgs;
+use crate::cli::steps::signing::receiver::ConfirmArgs;
+use crate::cli::steps::signing::role::{RoleFlag, SeedArgs};
+use crate::cli::steps::signing::sending::{ColdkeyArgs, SendArgs, Sender};
+use crate::cli::steps::signing::staking::StakeMove;
 use crate::keys::{KeyFile, PasswordSource};
 
-pub(crate) fn flag(name: &str, value: impl Into<OsString>) -> OsString {
-    let mut word = OsString::from(format!("--{name}="));
-    word.push(value.into());
-    word
-}
-
-fn usage_error(error: clap::Error) -> Failure {
-    Failure::input(Code::USAGE, error.to_string().trim_end())
-}
-
-pub(crate) fn arguments<T: Args>(words: Vec<OsString>) -> Result<T, Failure> {
-    let command = T::augment_args(clap::Command::new("join").no_binary_name(true));
-    command
-        .try_get_matches_from(words)
-        .and_then(|found| T::from_arg_matches(&found))
-        .map_err(usage_error)
-}
-
 impl Enrollment {
-    /// Returns the flags that every command takes.
-    fn common_flags(&self, client: &Client) -> Vec<OsString> {
-        let mut words = vec![
-            flag("api", client.base()),
-            flag("api-token-file", ApiToken::path(&self.config.data_dir)),
-            flag("hotkey", &self.config.hotkey),
-        ];
-        if let PasswordSource::File(path) = &self.config.password {
-            words.push(flag("password-file", path));
-        }
-        words
+    fn send_args(&self, client: &Client) -> SendArgs {
+        let api = ApiArgs::at(client.base(), ApiToken::path(&self.config.data_dir));
+        let password = match &self.config.password {
+            PasswordSource::File(path) => PasswordArgs::of_file(path.clone()),
+            _ => PasswordArgs::default(),
+        };
+        SendArgs { api, password, dry_run: false, force: false, no_wait: false, nonce: None }
     }
 
-    fn coldkey_flag(&self, coldkey: &Coldkey) -> OsString {
-        match keys::coldkey_file(&self.global, &self.args, coldkey) {
-            Some(path) => flag("coldkey", path),
-            None => flag("coldkey", coldkey.to_string()),
-        }
+    fn hotkey_file(&self) -> String {
+        self.config.hotkey.display().to_string()
+    }
+
+    /// Returns the coldkey's file, or else its address.
+    fn coldkey_name(&self, coldkey: &Coldkey) -> String {
+        let file = keys::coldkey_file(&self.global, &self.args, coldkey);
+        file.map_or_else(|| coldkey.to_string(), |path| path.display().to_string())
     }
 
     /// Runs a command, with the log paused if it will ask for the password of `payer`.
@@ -77,26 +60,28 @@ impl Enrollment {
         (role, coldkey): (Role, &Coldkey),
         max_price: Option<Rao>,
     ) -> Result<(), Failure> {
-        let mut words = self.common_flags(client);
-        words.extend([self.coldkey_flag(coldkey), flag("role", role.name()), "--yes".into()]);
-        words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
-        if let Some(price) = max_price {
-            words.extend(["--burn".into(), flag("max-price", price.to_string())]);
-        }
-        let args = arguments(words)?;
-        self.with_log_paused(max_price.and(Some(coldkey)), || {
-            register::register(&self.global, &args)
-        })
+        let args = RegisterArgs {
+            hotkey: Some(self.hotkey_file()),
+            coldkey: Some(self.coldkey_name(coldkey)),
+            role: match role {
+                Role::Miner => RoleFlag::Miner,
+                Role::Validator => RoleFlag::Validator,
+            },
+            seed: SeedArgs::default(),
+            burn: max_price.is_some(),
+            max_price,
+            threads: self.args.threads,
+            confirm: ConfirmArgs { yes: true },
+            send: self.send_args(client),
+            consent: ConsentArgs::default(),
+        };
+        self.with_log_paused(max_price.and(Some(coldkey)), || register(&self.global, &args))
     }
 
     pub(super) fn send_name(&self, client: &Client, name: &str) -> Result<(), Failure> {
-        let value = ["--", "name", name].map(OsString::from);
-        let words = ["set".into()].into_iter().chain(self.common_flags(client)).chain(value);
-        let command = RecordCommand::augment_subcommands(clap::Command::new("join"));
-        let found =
-            command.no_binary_name(true).try_get_matches_from(words).map_err(usage_error)?;
-        let command = RecordCommand::from_arg_matches(&found).map_err(usage_error)?;
-        record::run(&self.global, &command)
+        let send = self.send_args(client);
+        let sender = Sender::new(&self.global, &send)?;
+        sender.set_record(&sender.hotkey(&self.hotkey_file())?.0, "name", name)
     }
 
     pub(super) fn send_payee(
@@ -105,20 +90,20 @@ impl Enrollment {
         coldkey: &Coldkey,
         to: Payee,
     ) -> Result<(), Failure> {
-        let mut words = self.common_flags(client);
-        words.extend([self.coldkey_flag(coldkey), to.to_string().into()]);
-        let args = arguments(words)?;
+        let send = self.send_args(client);
+        let sender = Sender::new(&self.global, &send)?;
         if matches!(to, Payee::Unsigned(..)) {
             output::note("Signing the payout address with the coldkey.");
         }
-        self.with_log_paused(Some(coldkey), || payee::run(&self.global, &args))
+        self.with_log_paused(Some(coldkey), || {
+            publish(&sender, &self.hotkey_file(), Some(&self.coldkey_name(coldkey)), to)
+        })
     }
 
     pub(super) fn send_track(&self, client: &Client, name: &str) -> Result<(), Failure> {
-        let mut words = self.common_flags(client);
-        words.extend(self.args.yes.then(|| "--yes".into()));
-        words.extend(["--".into(), name.into()]);
-        set_track::run(&self.global, &arguments(words)?)
+        let send = self.send_args(client);
+        let sender = Sender::new(&self.global, &send)?.confirmed(self.args.yes);
+        track::ensure(&sender, &sender.hotkey(&self.hotkey_file())?.0, name).map(drop)
     }
 
     pub(super) fn send_stake(
@@ -127,19 +112,33 @@ impl Enrollment {
         coldkey: &Coldkey,
         amount: Rao,
     ) -> Result<(), Failure> {
-        let mut words = self.common_flags(client);
-        words.extend([self.coldkey_flag(coldkey), amount.to_string().into()]);
-        let args = arguments(words)?;
-        self.with_log_paused(Some(coldkey), || staking::stake(&self.global, &args))
+        let sign =
+            ColdkeyArgs { coldkey: Some(self.coldkey_name(coldkey)), send: self.send_args(client) };
+        let stake = StakeMove { amount, hotkey: Some(self.hotkey_file()), sign };
+        self.with_log_paused(Some(coldkey), || {
+            stake.send(&self.global, |hotkey, amount| Operation::Stake { hotkey, amount })
+        })
     }
 
     pub(super) fn send_submission(&self, client: &Client, path: &Path) -> Result<(), Failure> {
-        let mut words = self.common_flags(client);
-        words.extend(self.args.threads.map(|count| flag("threads", count.to_string())));
-        words.extend(self.args.yes.then(|| "--yes".into()));
-        // The round was run before the registration.
-        words.extend(["--skip-test".into(), "--".into(), path.into()]);
-        let args = arguments(words)?;
-        submit::submit(&self.global, &args)
+        let SendArgs { api, password, .. } = self.send_args(client);
+        let args = SubmitArgs {
+            path: path.into(),
+            track: None,
+            hotkey: Some(self.hotkey_file()),
+            coldkey: None,
+            no_password: false,
+            payee: None,
+            threads: self.args.threads,
+            give_up_lead: false,
+            // The round was run before the registration.
+            skip_test: true,
+            dry_run: false,
+            no_wait: false,
+            confirm: ConfirmArgs { yes: self.args.yes },
+            api,
+            password,
+        };
+        submit(&self.global, &args)
     }
 }

@@ -6,9 +6,11 @@ use std::time::{Duration, Instant};
 use ganglion_api::ApiToken;
 use ganglion_api::states::WorkerStatus;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::pause;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
+use ganglion_wallet::tracker::PAUSE;
 
 use super::args::JoinArgs;
 use super::flag_steps::wait_for_funds;
@@ -18,16 +20,13 @@ use crate::api::types::{MetagraphRow, Registration, Status};
 use crate::api::{Client, reachable};
 use crate::cli::common::tables::units;
 use crate::cli::common::{key_cache, syncing, terminal};
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::payee::remind;
 use crate::cli::steps::project::lineup::require_same_tasks;
 use crate::cli::steps::registering::waiting;
-use crate::cli::steps::signing::tracker::PAUSE;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::http;
 use crate::keys::KeyPair;
 use crate::units::{now_ms, show_time};
 
@@ -120,7 +119,7 @@ impl Enrollment {
 
     fn run(&self) -> Result<(), Failure> {
         let dir = &self.config.data_dir;
-        let address = reachable(http::announced(dir).unwrap_or(self.config.api));
+        let address = reachable(ganglion_api::announced(dir).unwrap_or(self.config.api));
         let token = ApiToken::read(&ApiToken::path(dir))?;
         let client = Client::new(&address.to_string())?.with_token(Some(token));
         if self.args.founding.is_some() {
@@ -219,7 +218,7 @@ impl Enrollment {
             "\nJoined. The node runs until Ctrl-C; the same command starts it again.\n\
              Next, check it from a second terminal:\n  ganglion status{flags}"
         ));
-        if crate::service::has_systemd() {
+        if ganglion_admin::service::has_systemd() {
             output::note(&format!(
                 "To keep it running, stop it and run `ganglion service install{flags}`."
             ));

@@ -1,12 +1,12 @@
 //! The steps of `join --submit`: a test round before the registration, and the submission after it.
 
+use ganglion_base::exit::Failure;
 use ganglion_worker::provide_sdk;
 
-use super::commands::{arguments, flag};
 use super::enroll::Enrollment;
 use super::once::Flag;
 use crate::api::Client;
-use crate::cli::exit::Failure;
+use crate::cli::common::api::ApiArgs;
 use crate::cli::output;
 use crate::cli::steps::entering::preflight::Preflight;
 use crate::cli::steps::entering::record;
@@ -28,13 +28,9 @@ impl Enrollment {
             return Ok(());
         }
 
-        let node = match &self.args.config.data_dir {
-            Some(dir) => flag("data-dir", dir),
-            None => flag("node", &self.args.config.node),
-        };
         let preflight = Preflight {
             global: &self.global,
-            api: &arguments(vec![node])?,
+            api: &ApiArgs::local(&self.args.config),
             client,
             entry: &entry,
             track: self.args.track.as_deref(),

@@ -9,6 +9,7 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_storage::{read_local, write_local};
 use ganglion_subnet::Doubt;
@@ -16,7 +17,6 @@ use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_types::{Hotkey, Manifest};
 
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::config::Config;
 use crate::node::NodeError;
 

@@ -2,6 +2,7 @@
 
 use ganglion_api::states::NodeRole;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::{Coldkey, Rao};
 
 use super::enroll::{Enrollment, Step, poll};
@@ -10,7 +11,6 @@ use super::{keys, summary};
 use crate::api::Client;
 use crate::api::types::MetagraphRow;
 use crate::cli::common::key_cache;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::entering::record;
 use crate::cli::steps::prizes::payee::{known_notes, superseding};

@@ -5,11 +5,10 @@
 //! ```
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::LineForm;
 use ganglion_config::invitation::InvitationError;
 use ganglion_types::{Digest, GenesisParticipant, Rao, Role};
-
-use crate::cli::exit::Failure;
 
 const FORM: LineForm = LineForm { prefix: "ganglion-founder:", tag: "ganglion/founder" };
 /// Half the length of a seed tail, so that one is found despite a wrong character.

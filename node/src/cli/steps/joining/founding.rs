@@ -12,6 +12,7 @@ use clap::Args;
 use ganglion_api::package::PackageStatus;
 use ganglion_api::states::{Confinement, NodeRole};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_config::invitation::Invitation;
 use ganglion_config::package::{Consent, Consents};
@@ -27,7 +28,6 @@ use super::{first_start, keys, nodes, overview, package, summary};
 use crate::api::Client;
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::{address, node_choice, syncing, terminal};
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::declared::consent_of;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
@@ -62,7 +62,7 @@ pub(crate) struct NodeArgs {
 
 /// What `join` needs to know about a founder.
 #[derive(Clone, Debug)]
-pub(super) struct Founding {
+pub(crate) struct Founding {
     /// Whether the summary was accepted in this run.
     is_confirmed: bool,
     pub(super) invitation: String,
@@ -368,7 +368,7 @@ impl Enrollment {
         output::note(&format!(
             "Epoch {epoch} is certified, and this validator's worker is ready. The node runs until Ctrl-C."
         ));
-        if crate::service::has_systemd() {
+        if ganglion_admin::service::has_systemd() {
             let flags = summary::flags(&self.global, &self.args);
             output::note(&format!(
                 "To keep it running, stop it and run `ganglion service install{flags}`."

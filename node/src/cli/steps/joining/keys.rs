@@ -3,12 +3,12 @@
 use std::path::{Path, PathBuf};
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_types::{Coldkey, Hotkey};
 
 use super::args::JoinArgs;
 use crate::cli::common::{address, key_cache, terminal};
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::keys::{

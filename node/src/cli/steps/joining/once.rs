@@ -4,9 +4,8 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
-
-use crate::cli::exit::Failure;
 
 const FILE: &str = "joined.json";
 /// Marks a file that has recorded every step since the node had no uid.

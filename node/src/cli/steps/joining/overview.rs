@@ -1,6 +1,7 @@
 //! The summary that each founder confirms. What it says of the subnet comes from the manifest, so
 //! each founder sees the same, and need not trust whoever launches.
 
+use ganglion_base::exit::Failure;
 use ganglion_config::address_warning;
 use ganglion_config::invitation::Invitation;
 use ganglion_config::manifest::{declared_in, list_shares};
@@ -13,7 +14,6 @@ use super::args::JoinArgs;
 use super::summary;
 use crate::cli::common::api::short;
 use crate::cli::common::terminal;
-use crate::cli::exit::Failure;
 use crate::cli::steps::subnet::model::Model;
 use crate::cli::steps::subnet::{heats, periods, safety};
 use crate::cli::steps::voting::task_params;

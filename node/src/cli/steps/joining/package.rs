@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::package::PackageId;
@@ -15,7 +16,6 @@ use super::enroll::{Enrollment, Step, wait};
 use super::summary;
 use crate::api::Client;
 use crate::cli::common::terminal;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::subnet::model::Model;
 use crate::config::{Config, ConfigArgs};

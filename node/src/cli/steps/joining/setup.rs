@@ -9,7 +9,9 @@
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use ganglion_admin::relaunch::{handover, parent};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock_settings;
 use ganglion_config::intended_role;
@@ -27,14 +29,12 @@ use super::{first_start, keys, nodes, package, successor, summary};
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::meter::Meter;
 use crate::cli::common::{address, progress, runtime, settings};
-use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::steps::running::{serve, store};
 use crate::cli::{Global, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::keys::{KeyKind, KeyPair};
 use crate::manifest;
 use crate::node::{NodeError, Start};
-use crate::relaunch::{handover, parent};
 
 /// How long the invitation's peers get to accept a connection.
 const CONNECT_TIME: Duration = Duration::from_secs(20);
@@ -108,7 +108,7 @@ pub(crate) fn resolve(global: &Global, args: &JoinArgs) -> Result<Config, Failur
 /// Whether a service or a container configures and starts the node.
 fn is_managed(global: &Global, args: &JoinArgs) -> bool {
     let names_key = args.config.hotkey.is_some() || std::env::var_os("GANGLION_HOTKEY").is_some();
-    !names_key && crate::last_run::applies(&args.config, &global.home())
+    !names_key && ganglion_admin::last_run::applies(&args.config, &global.home())
 }
 
 /// Returns the selected node if it exists, once it has completed any pending move to a successor.
@@ -148,7 +148,8 @@ fn find_manifest(
     if let Some(parent) = successor::parent_node(args, &manifest, own.as_ref(), others)? {
         args.config.node.clone_from(&parent.name);
         let is_running = successor::switch(global, args, parent, (invitation, &manifest))?;
-        let is_service = is_managed || crate::service::of_node(&parent.config.data_dir).is_some();
+        let is_service =
+            is_managed || ganglion_admin::service::of_node(&parent.config.data_dir).is_some();
         if is_service && !is_running {
             output::note("The node now belongs to the successor. Start its service again.");
         }
@@ -188,7 +189,7 @@ fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
     output::note("Fetching the subnet's manifest from its peers, which have 20 s to answer.");
     // Use a throwaway key, so that a dead invitation leaves no key file behind.
     let mut seed = [0; 32];
-    getrandom::fill(&mut seed).map_err(no_randomness)?;
+    getrandom::fill(&mut seed).map_err(Failure::no_randomness)?;
     let warn = |text: &str| output::note(&format!("Warning: {}.", ganglion_base::text::line(text)));
     let fetch = manifests::fetch(invitation, SigningKey::from_bytes(&seed), CONNECT_TIME, warn);
     let fetched = runtime::runtime()?.block_on(fetch)?;
@@ -223,7 +224,7 @@ fn remember_intent(args: &JoinArgs, config: &Config, role: Option<Role>) -> Resu
     }
     ganglion_config::intend_track(dir, args.track.as_deref())?;
     ganglion_worker::remember_interpreter(dir)?;
-    crate::service::directory::remember(config)?;
+    ganglion_admin::service::directory::remember(config)?;
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::invitation::Invitation;
 use ganglion_types::Manifest;
 
@@ -10,7 +11,6 @@ use super::args::JoinArgs;
 use super::switching::Plan;
 use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::common::terminal;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 const UNVERIFIED: &str = "\

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use ganglion_api::states::NodeRole;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
 use ganglion_persist::snapshots::Checkpoint;
@@ -15,7 +16,6 @@ use crate::api::Client;
 use crate::api::types::{Metagraph, MetagraphRow, Registration};
 use crate::cli::common::api::short;
 use crate::cli::common::tables::{short_units, units};
-use crate::cli::exit::Failure;
 use crate::cli::steps::entering::figures::target_text;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::steps::subnet::model::Model;

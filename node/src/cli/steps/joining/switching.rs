@@ -5,7 +5,10 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use ganglion_admin::relaunch::handover::{self, Request};
+use ganglion_admin::relaunch::parent::{self, Parent};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_types::manifest::Succession;
@@ -13,11 +16,8 @@ use ganglion_types::{Hotkey, Manifest, Rao, Role};
 use serde_json::{Value, json};
 
 use crate::cli::common::meter::Meter;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Config;
-use crate::relaunch::handover::{self, Request};
-use crate::relaunch::parent::{self, Parent};
 use crate::units;
 
 /// A verified switch to a successor that has not been executed yet.
@@ -60,7 +60,7 @@ impl<'a> Plan<'a> {
         peers: Vec<String>,
     ) -> Result<Self, Failure> {
         let state = Parent::read(config, parent, &mut Meter::new())?.state;
-        let hotkey = crate::stopped::hotkey(config)?;
+        let hotkey = ganglion_admin::stopped::hotkey(config)?;
         let before = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
         let after = successor.participants.iter().find(|entry| entry.hotkey == hotkey);
         let roles = [before.map(|it| it.role), after.map(|it| it.role)];

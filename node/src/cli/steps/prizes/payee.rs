@@ -5,6 +5,7 @@ use std::str::FromStr;
 
 use ganglion_api::PrizesReport;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_chain::prize::{Account, Note};
 use ganglion_types::{Coldkey, Operation};
 use serde_json::json;
@@ -14,7 +15,6 @@ use crate::api::Client;
 use crate::cli::common::address::local_key;
 use crate::cli::common::key_cache;
 use crate::cli::common::password::PasswordArgs;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::Sender;
 use crate::cli::{Global, output};

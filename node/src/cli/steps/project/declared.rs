@@ -3,10 +3,9 @@
 use std::path::Path;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::Digest;
-
-use crate::cli::exit::Failure;
 
 const VARIABLE: &str = "GANGLION_ALLOW_CODE";
 

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_package::Host;
 use ganglion_play::Standings;
 use ganglion_types::Role;
@@ -11,7 +12,6 @@ use ganglion_types::extensions::Rules;
 use super::joined::Joined;
 use super::lineup::play;
 use crate::cli::common::api::ApiArgs;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::Worker;
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use ganglion_api::states::NodeRole;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::pause;
 use ganglion_base::text::line;
@@ -26,7 +27,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
 use crate::cli::common::terminal;
-use crate::cli::exit::Failure;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::{Global, output};
 use crate::config::{Config, Worker};
@@ -227,7 +227,7 @@ impl Joined {
         let Some(id) = self.manifest.task.params.as_ref().and_then(PackageId::of) else {
             return Ok(true);
         };
-        if crate::doctor::is_of_another_user(&self.config.data_dir) {
+        if ganglion_admin::owner::is_of_another_user(&self.config.data_dir) {
             return Ok(false);
         }
         let Ok(packed) = stored_package(&self.config, &id.digest) else { return Ok(false) };
@@ -252,7 +252,7 @@ impl Joined {
     ) -> Result<(), Failure> {
         let dir: &Path = &self.config.data_dir;
         let hex = digest.to_hex();
-        if crate::doctor::is_of_another_user(dir) {
+        if ganglion_admin::owner::is_of_another_user(dir) {
             let message = "the subnet's code was not run: the node belongs to another user";
             return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
                 .with_hint("Run this command as the node's user."));

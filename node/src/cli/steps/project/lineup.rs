@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
 use ganglion_package::{
@@ -25,7 +26,6 @@ use super::stopping::until_stopped;
 use super::tested::{self, Tested};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::subnet::heats;
 use crate::config::Config;

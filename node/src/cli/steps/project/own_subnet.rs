@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::Manifest;
@@ -11,7 +12,6 @@ use super::tested::{self, Tested};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::node_choice;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::manifest;
 

@@ -5,16 +5,16 @@
 
 use std::ffi::OsString;
 
+use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, FileError};
 use ganglion_config::manifest::declared_in;
 use ganglion_types::{GenesisParticipant, GenesisTracks, Manifest, Parameters, Rao};
 
 use super::lineup::Project;
 use super::tested::{self, Tested};
-use crate::cli::exit::Failure;
-use crate::cli::steps::joining::commands::{arguments, flag};
 use crate::cli::steps::subnet::drafting::{self, NewArgs};
 use crate::cli::steps::subnet::{genesis_keys, heats};
 use crate::cli::{Global, output};
@@ -226,4 +226,22 @@ fn keep_tested_values(manifest: &mut Manifest, tested: &Tested) {
             replaced.join(", ")
         ));
     }
+}
+
+pub(crate) fn flag(name: &str, value: impl Into<OsString>) -> OsString {
+    let mut word = OsString::from(format!("--{name}="));
+    word.push(value.into());
+    word
+}
+
+pub(crate) fn usage_error(error: clap::Error) -> Failure {
+    Failure::input(Code::USAGE, error.to_string().trim_end())
+}
+
+pub(crate) fn arguments<T: Args>(words: Vec<OsString>) -> Result<T, Failure> {
+    let command = T::augment_args(clap::Command::new("join").no_binary_name(true));
+    command
+        .try_get_matches_from(words)
+        .and_then(|found| T::from_arg_matches(&found))
+        .map_err(usage_error)
 }

@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::competition::{LeaderRow, Leaderboard};
+use ganglion_base::exit::Failure;
 use ganglion_package::scratch;
 use ganglion_play::{Comparison, Rival, RivalFiles, Target, require_entry};
 use tempfile::TempDir;
 
 use crate::api::Client;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::entering::download::download;
 use crate::units::parse_ms;

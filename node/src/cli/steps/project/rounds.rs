@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_play::{Plan, Reader};
 use ganglion_testnet::{runner_of, spec, stand_in_of};
 use ganglion_types::{Manifest, Phases, Role};
 
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::project::tested::Tested;
 use crate::cli::steps::subnet::task::TaskFlags;

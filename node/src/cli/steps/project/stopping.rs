@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use crate::cli::exit::Failure;
+use ganglion_base::exit::Failure;
+
 use crate::cli::signals;
 
 /// Runs `check` to completion. On a signal, kills the workers and then exits the process.

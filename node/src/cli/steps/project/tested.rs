@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_config::settings::HostArgs;
 use ganglion_package::{Host, Packed, Workspace};
@@ -14,7 +15,6 @@ use ganglion_testnet::spec::{Flags, Model, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
 
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// The name of a project's testnet file.

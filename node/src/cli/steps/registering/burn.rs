@@ -1,11 +1,11 @@
 //! `ganglion register --burn`: registration paid from the coldkey's balance.
 
+use ganglion_base::exit::Failure;
 use ganglion_types::{Operation, Rao, Role};
 
 use super::register::{RegisterArgs, uid_of};
 use crate::api::types::Registration;
 use crate::cli::common::tables::units;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::consent::{self, Consenter};
 use crate::cli::steps::signing::sending::{Sender, Summary};
 use crate::cli::steps::signing::{balances, role};

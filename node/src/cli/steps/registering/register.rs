@@ -7,12 +7,16 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use ganglion_api::OutcomeKind;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_config::pow::{self, Progress, Search};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Coldkey, CutId, Digest, Epoch, Hotkey, Operation, Rao, RegistryOp, Role, SubnetId,
 };
+use ganglion_wallet::journal::Journal;
+use ganglion_wallet::signed::Signed;
+use ganglion_wallet::tracker::{Decision, Resolution, Tracker};
 use serde_json::json;
 
 use super::burn;
@@ -23,15 +27,11 @@ use crate::cli::common::api::coldkey;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::key_cache;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::steps::signing::consent::ConsentArgs;
 use crate::cli::steps::signing::hints::refusal;
-use crate::cli::steps::signing::journal::Journal;
 use crate::cli::steps::signing::receiver::{ConfirmArgs, Receiver};
 use crate::cli::steps::signing::role::{self, RoleFlag, SeedArgs};
-use crate::cli::steps::signing::sending::{self, SendArgs, Sender, after_success, rendered};
-use crate::cli::steps::signing::signed::Signed;
-use crate::cli::steps::signing::tracker::{Decision, Resolution, Tracker};
+use crate::cli::steps::signing::sending::{SendArgs, Sender, after_success, rendered};
 use crate::cli::{Global, output};
 use crate::keys::{KeyKind, KeyPair};
 
@@ -46,11 +46,11 @@ pub(crate) struct RegisterArgs {
     /// Hotkey to register, which signs the work: the name of a local key, or the path of its file
     /// [default: the only local hotkey]
     #[arg(long, value_name = "NAME")]
-    hotkey: Option<String>,
+    pub(crate) hotkey: Option<String>,
     /// Coldkey that owns the hotkey and receives its rewards: an address, or the name of a local key
     /// [default: the only local coldkey]
     #[arg(long, value_name = "ADDRESS")]
-    coldkey: Option<String>,
+    pub(crate) coldkey: Option<String>,
     /// Role of the hotkey
     #[arg(long, value_enum, default_value_t = RoleFlag::Miner)]
     pub(crate) role: RoleFlag,
@@ -58,15 +58,15 @@ pub(crate) struct RegisterArgs {
     pub(crate) seed: SeedArgs,
     /// Pay from the coldkey's balance instead of doing proof of work
     #[arg(long)]
-    burn: bool,
+    pub(crate) burn: bool,
     /// Maximum price, in units [default: 1.5 times the current price]
     #[arg(long, value_name = "UNITS", requires = "burn")]
     pub(crate) max_price: Option<Rao>,
     /// Threads for the proof of work [default: all cores]
     #[arg(long, value_name = "COUNT", conflicts_with = "burn")]
-    threads: Option<NonZeroUsize>,
+    pub(crate) threads: Option<NonZeroUsize>,
     #[command(flatten)]
-    confirm: ConfirmArgs,
+    pub(crate) confirm: ConfirmArgs,
     #[command(flatten)]
     pub(crate) send: SendArgs,
     #[command(flatten)]
@@ -143,7 +143,7 @@ fn work(
     let draft = Draft { seed_tail: args.seed.tail(draft.role, &pair), ..draft };
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
     let threads = args.threads.map_or_else(cores, NonZeroUsize::get);
-    let journal = sender.journal(&public);
+    let journal = sender.wallet().journal(&public);
     let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
     let (tracker, resolution) = applicant.apply(registration)?;
 
@@ -211,7 +211,7 @@ impl NewMiner {
     ) -> Result<(), Failure> {
         let draft = self.0;
         let client = &sender.client;
-        let journal = sender.journal(draft.hotkey.as_bytes());
+        let journal = sender.wallet().journal(draft.hotkey.as_bytes());
         let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
         let applied = applicant.apply(client.registration()?);
         let registered = applied.and_then(|(tracker, resolution)| tracker.close(&resolution, ""));
@@ -233,7 +233,7 @@ fn require_admissible(
     force: bool,
 ) -> Result<(), Failure> {
     let op = draft.operation(registration, 0)?;
-    let check = sending::check(client, bound_to(registration)?.0, &op)?;
+    let check = ganglion_wallet::check(client, bound_to(registration)?.0, &op)?;
     let only_work = matches!(check.rule.as_deref(), Some("little_work" | "stale_work"));
     if check.succeeds || only_work || force {
         return Ok(());
@@ -315,12 +315,12 @@ impl<'a> Applicant<'a> {
 
             let lock = self.journal.lock()?;
             let entry = self.journal.record(&signed);
-            let mut tracker = self.sender.tracker(self.journal, signed, entry);
+            let mut tracker = self.sender.wallet().tracker(self.journal, signed, entry);
             let refused = tracker.submit(true);
             drop(lock);
             let resolution = match refused {
                 Some(error) => Ok(Resolution::Refused(error)),
-                None => self.sender.follow(&mut tracker),
+                None => self.sender.wallet().follow(&mut tracker),
             };
 
             // A lagging node may accept work that the next cut makes insufficient. Retrying is safe
@@ -371,7 +371,7 @@ impl<'a> Applicant<'a> {
                     Err(error) => ControlFlow::Break(Err(error)),
                 }
             };
-            let start = getrandom::u64().map_err(no_randomness)?;
+            let start = getrandom::u64().map_err(Failure::no_randomness)?;
             match pow::search(&challenge, registration.difficulty, start, self.threads, watch) {
                 Search::Found(nonce) => {
                     line.end();

@@ -1,17 +1,18 @@
 //! Moves a miner to another track.
 
+use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
+use ganglion_wallet::Signer;
 
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::signing::balances;
-use crate::cli::steps::signing::sending::{Sender, Signer};
+use crate::cli::steps::signing::sending::Sender;
 use crate::cli::steps::subnet::tracks;
 
 /// Moves the signer to a track. Returns `false` if it is there already.
 pub(crate) fn ensure(sender: &Sender<'_>, signer: &Signer, name: &str) -> Result<bool, Failure> {
     tracks::require_active(&tracks::in_force(&sender.client)?, name)?;
-    let miner = sender.member(&Hotkey::new(signer.public))?;
+    let miner = sender.wallet().member(&Hotkey::new(signer.public))?;
     let report = sender.client.tracks()?;
 
     if let Some(old) = report.tracks.iter().find(|track| track.uids.contains(&miner.uid)) {

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_admin::relaunch::handover;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files;
 use ganglion_config::package::Consent;
 use ganglion_runtime::{is_drop_requested, telemetry};
@@ -16,14 +18,12 @@ use serde_json::json;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::runtime::runtime;
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::declared::{self, Declared, consent_of};
 use crate::cli::{Global, output, signals};
 use crate::config::{Conduct, Config, ConfigArgs};
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
-use crate::relaunch::handover;
 
 /// Grace period after a signal, shorter than the stop timeouts of systemd's unit and Docker. Only a
 /// database rebuild at startup takes longer, and it is safe to interrupt.
@@ -57,16 +57,16 @@ impl RunArgs {
 
 pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let dir = args.config.data_dir(&global.home())?;
-    crate::last_run::note_failure(&dir, None);
+    ganglion_admin::last_run::note_failure(&dir, None);
     load_and_serve(global, args)
-        .inspect_err(|failure| crate::last_run::note_failure(&dir, Some(failure)))
+        .inspect_err(|failure| ganglion_admin::last_run::note_failure(&dir, Some(failure)))
 }
 
 fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut settings = args.config.clone();
     settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
-    if crate::last_run::applies(&settings, &global.home())
-        && crate::doctor::is_of_another_user(&settings.data_dir(&global.home())?)
+    if ganglion_admin::last_run::applies(&settings, &global.home())
+        && ganglion_admin::owner::is_of_another_user(&settings.data_dir(&global.home())?)
     {
         let message =
             "this node belongs to another user's service, whose worker must not run as root";
@@ -92,7 +92,7 @@ fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
 
     // Save the settings only after startup, which confirms that the manifest is correct.
     let record = async {
-        if let Err(failure) = crate::last_run::record(&config, &manifest) {
+        if let Err(failure) = ganglion_admin::last_run::record(&config, &manifest) {
             tracing::warn!(
                 error = failure.render().trim_end(),
                 "cannot record the settings for other commands"
@@ -138,7 +138,7 @@ pub(crate) fn serve(
     crate::cli::steps::joining::first_start::forget_new_key(global, &hotkey.hotkey());
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
-    crate::service::directory::warn_if_elsewhere(&config);
+    ganglion_admin::service::directory::warn_if_elsewhere(&config);
 
     let runtime = runtime()?;
     runtime.spawn(suppressed.report());

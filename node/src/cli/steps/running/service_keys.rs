@@ -1,10 +1,11 @@
 //! Keeps a service's key in step with its node's settings.
 
-use crate::cli::exit::Failure;
+use ganglion_admin::service::{Service, of_node, unit};
+use ganglion_base::exit::Failure;
+
 use crate::cli::output;
 use crate::config::{Config, ConfigArgs};
 use crate::keys::{KeyFile, Password};
-use crate::service::{Service, of_node, unit};
 
 /// Calls [`follow_key`] if `flags` name a key. A failure is only a warning.
 pub(crate) fn offer_key(flags: &ConfigArgs, config: &Config) {

@@ -1,11 +1,11 @@
 //! Stores a node's settings in its data directory.
 
+use ganglion_admin::portable::{WORKER_SETTINGS, portable};
+use ganglion_base::exit::Failure;
 use ganglion_config::settings::write_settings;
 
 use crate::cli::Global;
-use crate::cli::exit::Failure;
 use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source};
-use crate::portable::{WORKER_SETTINGS, portable};
 
 /// Merges these flags into `node.toml`, and keeps its comments. The caller must hold [`lock_settings`].
 pub(crate) fn store_settings(global: &Global, args: &ConfigArgs) -> Result<(), Failure> {

@@ -1,5 +1,6 @@
 //! Reports an account's balance and stake after an operation.
 
+use ganglion_base::exit::Failure;
 use serde_json::{Map, Value, json};
 
 use super::sending::Summary;
@@ -7,7 +8,6 @@ use crate::api::Client;
 use crate::api::types::{Account, Amount, Waiting};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::units;
-use crate::cli::exit::Failure;
 
 /// Reports a coldkey's balance and, if a hotkey is given, its active and pending stake there.
 pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result<Summary, Failure> {

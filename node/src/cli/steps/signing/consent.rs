@@ -3,20 +3,20 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_base::exit::Failure;
 use ganglion_types::op::consent_hash;
 use ganglion_types::{Coldkey, Hotkey, Signature, SubnetId, sign};
 
 use crate::cli::Global;
 use crate::cli::common::address::local_key;
 use crate::cli::common::password::PasswordArgs;
-use crate::cli::exit::Failure;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// Placeholder for the consent signature in a draft operation.
 pub(crate) const PLACEHOLDER: Signature = Signature::new([0; 64]);
 
 /// Flags for the password of the consenting hotkey.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 pub(crate) struct ConsentArgs {
     /// File with the hotkey's password, if it differs from the coldkey's
     #[arg(long, value_name = "FILE")]

@@ -1,6 +1,7 @@
 //! Turns a failed operation check into an error with a hint.
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::Operation;
 
 use super::receiver::account;
@@ -9,7 +10,6 @@ use crate::api::types::OpCheck;
 use crate::cli::Global;
 use crate::cli::common::address::local_name;
 use crate::cli::common::clock::EpochClock;
-use crate::cli::exit::Failure;
 use crate::keys::KeyKind;
 
 /// Converts a failed `/v1/ops/check` result to an error with a hint.

@@ -9,14 +9,15 @@ use clap::Args;
 use ganglion_api::types::OpCheck;
 use ganglion_api::{LeadAtRisk, RevisionRisks};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_types::{Operation, RegistryOp};
+use ganglion_wallet::check;
+use ganglion_wallet::nonces::valid_until;
 
-use super::nonces::valid_until;
-use super::sending::{Sender, check};
+use super::sending::Sender;
 use crate::api::Client;
 use crate::cli::common::terminal;
-use crate::cli::exit::Failure;
 use crate::cli::steps::prizes::pay;
 use crate::cli::{Global, output};
 

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_types::Coldkey;
 
@@ -10,7 +11,6 @@ use crate::api::Client;
 use crate::api::types::Account;
 use crate::cli::common::address::{is_local_hotkey, local_name, require_spendable};
 use crate::cli::common::terminal;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::keys::KeyKind;
 

@@ -24,7 +24,7 @@ impl From<RoleFlag> for Role {
 }
 
 /// Flags that select a validator's task-seed chain.
-#[derive(Clone, Copy, Debug, Args)]
+#[derive(Clone, Copy, Debug, Default, Args)]
 pub(crate) struct SeedArgs {
     /// Index of the validator's task-seed chain
     #[arg(long, value_name = "INDEX", default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..8))]

@@ -12,41 +12,39 @@
 //! ```
 //! Checking first avoids spending a nonce, or prompting for a password, on an operation that would fail.
 
+use std::io::IsTerminal as _;
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use clap::Args;
 use ganglion_api::OutcomeKind;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text;
-use ganglion_types::ids::hex;
-use ganglion_types::{
-    Body, Canonical as _, Coldkey, Hotkey, Item, Operation, RegistryOp, SubnetId,
-};
+use ganglion_types::{Coldkey, Hotkey, Operation, RegistryOp, SubnetId};
+use ganglion_wallet::nonces::Nonces;
+use ganglion_wallet::signed::Signed;
+use ganglion_wallet::tracker::{Decision, Resolution, Tracker};
+use ganglion_wallet::{Console, Signer, Wallet};
 use serde_json::{Map, Value, json};
 
 use super::describe::operation_text;
 use super::hints::{coldkey_as_hotkey, refusal};
-use super::journal::{Entry, Journal};
-use super::nonces::{Nonces, valid_until};
 use super::receiver::account;
-use super::signed::Signed;
-use super::tracker::{Decision, Resolution, Tracker};
 use crate::api::Client;
-use crate::api::types::{Account, MetagraphRow, OpCheck, Status, SubmitOp};
+use crate::api::types::{MetagraphRow, OpCheck, Status};
 use crate::cli::common::address::{coldkey_or_default, local_key};
-use crate::cli::common::api::{ApiArgs, with_hint};
+use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::key_cache;
 use crate::cli::common::password::PasswordArgs;
+use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::keys::{KeyKind, KeyPair};
 
-/// Maximum times to sign an operation while other operations keep taking its nonce.
-const SIGNINGS_MAX: u32 = 32;
 /// Flags shared by all commands that send an operation.
 #[derive(Debug, Args)]
 pub(crate) struct SendArgs {
@@ -76,7 +74,7 @@ pub(crate) struct ColdkeyArgs {
     /// Coldkey that signs: the name of a local key, or the path of its file [default: the only local
     /// coldkey, or else the one named default]
     #[arg(long, value_name = "NAME")]
-    coldkey: Option<String>,
+    pub(crate) coldkey: Option<String>,
     #[command(flatten)]
     pub(crate) send: SendArgs,
 }
@@ -85,24 +83,6 @@ impl ColdkeyArgs {
     /// Returns the name of the coldkey that signs.
     pub(crate) fn coldkey(&self, global: &Global) -> String {
         coldkey_or_default(global, self.coldkey.as_deref())
-    }
-}
-
-/// The key that signs, found but not unlocked.
-pub(crate) struct Signer {
-    pub(crate) kind: KeyKind,
-    path: PathBuf,
-    pub(crate) public: [u8; 32],
-    /// The key's nonces when the command began.
-    pub(crate) nonces: Nonces,
-    /// SS58 address of the coldkey whose account is affected.
-    pub(crate) coldkey: String,
-}
-
-impl Signer {
-    /// Returns the signer's SS58 address.
-    pub(crate) fn address(&self) -> String {
-        Hotkey::new(self.public).to_string()
     }
 }
 
@@ -148,6 +128,20 @@ impl<'a> Sender<'a> {
         Self { yes, ..self }
     }
 
+    /// Returns the wallet that sends through this node, as the flags ask.
+    pub(crate) fn wallet(&self) -> Wallet<'_> {
+        Wallet {
+            client: &self.client,
+            status: &self.status,
+            subnet: self.subnet,
+            home: self.global.home(),
+            nonce: self.args.nonce,
+            waits: !self.args.no_wait,
+            flags: self.args.api.flags(self.global),
+            console: Terminal::of(self.global),
+        }
+    }
+
     pub(crate) const fn clock(&self) -> EpochClock {
         EpochClock::of(&self.status)
     }
@@ -160,15 +154,10 @@ impl<'a> Sender<'a> {
             Some(account) => Nonces::of_account(&account),
             // An interrupted earlier run may have transferred the whole balance, which removes the
             // account.
-            None if self.journal(&public).has_open() => Nonces { due: 0, free: 0..0 },
-            None => Nonces::of_account(&self.account(&coldkey)?),
+            None if self.wallet().journal(&public).has_open() => Nonces { due: 0, free: 0..0 },
+            None => Nonces::of_account(&self.wallet().account(&coldkey)?),
         };
         Ok(Signer { kind: KeyKind::Coldkey, path, public, nonces, coldkey })
-    }
-
-    pub(crate) fn account(&self, coldkey: &str) -> Result<Account, Failure> {
-        let hint = "Name another key with --coldkey; `ganglion keys list` shows them.";
-        self.client.account(coldkey, None).map_err(|error| with_hint(error, 404, hint))
     }
 
     /// Finds a local hotkey and fetches its metagraph row.
@@ -183,19 +172,10 @@ impl<'a> Sender<'a> {
         path: PathBuf,
         public: [u8; 32],
     ) -> Result<(Signer, MetagraphRow), Failure> {
-        let row = self.member(&Hotkey::new(public))?;
+        let row = self.wallet().member(&Hotkey::new(public))?;
         let nonces = Nonces::of_hotkey(row.nonce);
         let coldkey = row.coldkey.clone();
         Ok((Signer { kind: KeyKind::Hotkey, path, public, nonces, coldkey }, row))
-    }
-
-    pub(crate) fn member(&self, hotkey: &Hotkey) -> Result<MetagraphRow, Failure> {
-        let hotkey = hotkey.to_string();
-        let graph = self.client.metagraph()?;
-        graph.rows.into_iter().find(|row| row.hotkey == hotkey).ok_or_else(|| {
-            let message = format!("{hotkey} is not registered as of epoch {}", graph.epoch);
-            Failure::check(Code::RULE_NOT_REGISTERED, message)
-        })
     }
 
     /// Checks, signs and sends an operation that needs no secret-derived fields.
@@ -206,6 +186,17 @@ impl<'a> Sender<'a> {
         summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
         self.send_confirmed(signer, operation, || Ok(()), |_, operation| Ok(operation), summarise)
+    }
+
+    /// Publishes a record of the signer's uid. An empty value deletes it.
+    pub(crate) fn set_record(
+        &self,
+        signer: &Signer,
+        name: &str,
+        value: &str,
+    ) -> Result<(), Failure> {
+        let record = Operation::SetRecord { name: name.into(), value: value.into() };
+        self.send(signer, record, |_| Ok(super::balances::summary("", "name", name.into())))
     }
 
     /// Sends an operation. After the check passes, `seal` receives the decrypted signer and fills
@@ -229,15 +220,16 @@ impl<'a> Sender<'a> {
         seal: impl FnOnce(&KeyPair, Operation) -> Result<Operation, Failure>,
         summarise: impl FnOnce(&Self) -> Result<Summary, Failure>,
     ) -> Result<(), Failure> {
-        let journal = self.journal(&signer.public);
+        let wallet = self.wallet();
+        let journal = wallet.journal(&signer.public);
         // Resume before checking, because the check would fail if the earlier run spent the funds.
         if !self.args.dry_run
-            && let Some((tracker, resolution)) = self.resume(&journal, signer, &draft)?
+            && let Some((tracker, resolution)) = wallet.resume(&journal, signer, &draft)?
         {
             return self.report(tracker, &resolution, summarise);
         }
 
-        let (op, forecast) = self.check_draft(signer, draft)?;
+        let (op, forecast) = wallet.check_draft(signer, draft)?;
         if self.args.dry_run {
             self.warn(&forecast)?;
             confirm()?;
@@ -249,69 +241,8 @@ impl<'a> Sender<'a> {
 
         let pair = key_cache::load(&signer.path, signer.kind, &self.args.password.source())?;
         let operation = seal(&pair, op.operation)?;
-        let mut signings = 0;
-        loop {
-            let (mut tracker, refused) =
-                self.sign_and_submit(&journal, (signer, &pair), &operation)?;
-            let resolution = refused.map_or_else(|| self.follow(&mut tracker), Ok)?;
-            signings += 1;
-            if !matches!(resolution, Resolution::NonceTaken)
-                || self.args.nonce.is_some()
-                || signings == SIGNINGS_MAX
-            {
-                return self.report(tracker, &resolution, summarise);
-            }
-            output::note("Another operation used that nonce; signing again with the next one.");
-            tracker.discard();
-        }
-    }
-
-    pub(crate) fn journal(&self, signer: &[u8; 32]) -> Journal {
-        Journal::new(&self.global.home(), self.subnet, signer)
-    }
-
-    pub(crate) fn tracker<'b>(
-        &'b self,
-        journal: &'b Journal,
-        signed: Signed,
-        entry: Option<Entry>,
-    ) -> Tracker<'b> {
-        let flags = self.args.api.flags(self.global);
-        Tracker { client: &self.client, journal, signed, entry, flags, accepted: false }
-    }
-
-    /// Follows an operation. With `--json`, an unknown outcome still puts its id on standard output.
-    pub(crate) fn follow(&self, tracker: &mut Tracker<'_>) -> Result<Resolution, Failure> {
-        tracker.follow(!self.args.no_wait, self.args.nonce.is_some()).inspect_err(|_| {
-            if self.global.json {
-                // Ignore a write error, because the returned error also contains the id.
-                let _ =
-                    output::print_json(&record(&tracker.signed, None, Some("unknown"), Map::new()));
-            }
-        })
-    }
-
-    fn check_draft(
-        &self,
-        signer: &Signer,
-        draft: Operation,
-    ) -> Result<(RegistryOp, OpCheck), Failure> {
-        let mut op = RegistryOp {
-            signer: signer.public,
-            nonce: self.args.nonce.unwrap_or_else(|| signer.nonces.likely()),
-            valid_until: valid_until(&self.status, self.args.nonce.is_some()),
-            operation: draft,
-        };
-        let mut checked = check(&self.client, self.subnet, &op)?;
-        for _ in 0..SIGNINGS_MAX {
-            if self.args.nonce.is_some() || checked.rule.as_deref() != Some("nonce") {
-                break;
-            }
-            // A cut has used the nonce since it was read.
-            op.nonce = self.nonces(signer)?.likely();
-            checked = check(&self.client, self.subnet, &op)?;
-        }
-        Ok((op, checked))
+        let (tracker, resolution) = wallet.send(&journal, (signer, &pair), &operation)?;
+        self.report(tracker, &resolution, summarise)
     }
 
     /// Fails if the check did, unless `--force` is set. A nonce gap passes, because an operation
@@ -320,7 +251,7 @@ impl<'a> Sender<'a> {
         if check.succeeds {
             return Ok(());
         }
-        if check.rule.as_deref() == Some("gap") {
+        if check.rule.as_deref().map(Code::of_rule) == Some(Code::RULE_GAP) {
             if self.args.nonce.is_some() {
                 output::note(&format!(
                     "Note: {}",
@@ -402,17 +333,6 @@ impl<'a> Sender<'a> {
     }
 }
 
-/// Asks the node to dry-run an unsigned operation.
-pub(crate) fn check(
-    client: &Client,
-    subnet: SubnetId,
-    op: &RegistryOp,
-) -> Result<OpCheck, Failure> {
-    let item = Item::unsigned(subnet, Body::RegistryOp(op.clone()));
-    let request = SubmitOp { item: hex(&item.to_bytes()) };
-    Ok(client.check_operation(&request)?)
-}
-
 /// Downgrades a failure to fetch details to a warning, because the operation has already succeeded.
 pub(crate) fn after_success<T>(details: Result<T, Failure>) -> Option<T> {
     let warning = "Warning: the operation is done, but the node did not send the new state.";
@@ -442,4 +362,50 @@ fn record(
     record.insert("outcome".into(), outcome.into());
     record.extend(more);
     record.into()
+}
+
+/// Shows what a wallet has to say on this command's terminal.
+#[derive(Debug)]
+pub(crate) struct Terminal {
+    json: bool,
+}
+
+impl Terminal {
+    pub(crate) fn of(global: &Global) -> Arc<dyn Console> {
+        Arc::new(Self { json: global.json })
+    }
+}
+
+impl Console for Terminal {
+    fn note(&self, text: &str) {
+        output::note(text);
+    }
+
+    fn report(&self, text: &str) -> Result<(), Failure> {
+        output::print(text)
+    }
+
+    fn progress_line(&self) -> Box<dyn FnMut(&str)> {
+        let mut line = ProgressLine::new();
+        Box::new(move |text| line.show(text))
+    }
+
+    fn accepted(&self, signed: &Signed) {
+        let id = signed.id();
+        // Scripts wait for the second wording, so only a terminal gets the plain one.
+        let sent = if std::io::stderr().is_terminal() {
+            let name = signed.op.operation.name();
+            format!("Sent the operation `{name}` as {id}; waiting for validators to record it")
+        } else {
+            format!("Accepted and gossiped as {id}; waiting for the cut of epoch {}", signed.since)
+        };
+        output::note(&format!("{sent}. It stays valid if you interrupt this command."));
+    }
+
+    fn outcome_unknown(&self, signed: &Signed) {
+        if self.json {
+            // Ignore a write error, because the command's failure also contains the id.
+            let _ = output::print_json(&record(signed, None, Some("unknown"), Map::new()));
+        }
+    }
 }

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use ganglion_api::Client;
+use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation, Rao};
 
 use crate::cli::common::address::own_hotkey;
 use crate::cli::common::tables::units;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
 use crate::cli::steps::voting::admission::{row_of, why_idle};

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::ArgPredicate;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::TrackChanges;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{
@@ -13,7 +14,6 @@ use ganglion_types::{
 
 use crate::cli::Global;
 use crate::cli::common::address;
-use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::steps::project::tested::Tested;
 use crate::cli::steps::subnet::{lifecycle, marking, payout, periods, registry, serving, task};
 use crate::manifest::Genesis;
@@ -124,7 +124,7 @@ pub(crate) fn build(
 ) -> Result<Manifest, Failure> {
     let base = tested.map(|tested| &tested.manifest);
     let mut salt = [0; 16];
-    getrandom::fill(&mut salt).map_err(no_randomness)?;
+    getrandom::fill(&mut salt).map_err(Failure::no_randomness)?;
     if let Some(base) = base {
         let needed = if tracks.tracks.is_empty() { Rules::V1 } else { Rules::V4 };
         args.periods.default_to(needed.max(base.hyperparameters.extensions.rules));

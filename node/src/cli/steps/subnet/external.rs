@@ -1,12 +1,12 @@
 //! What commands say about a subnet whose participants another chain registers.
 
 use comfy_table::Cell;
+use ganglion_base::exit::Failure;
 
 use crate::api::Client;
 use crate::api::links::{LinkRow, Links};
 use crate::api::types::RegistryView;
 use crate::cli::common::tables::Rows;
-use crate::cli::exit::Failure;
 
 /// Fetches all links of the node's subnet.
 pub(crate) fn fetch(client: &Client) -> Result<Links, Failure> {

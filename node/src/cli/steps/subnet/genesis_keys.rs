@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::address::problems_in;
 use ganglion_types::{Coldkey, Manifest};
 
 use crate::cli::common::address::is_local_hotkey;
-use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 
 /// Rejects a new manifest with keys that cannot sign, and warns about hotkeys used as coldkeys.

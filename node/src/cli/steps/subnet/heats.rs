@@ -2,10 +2,10 @@
 
 use ganglion_api::estimate::Period;
 use ganglion_api::states::NodeRole;
+use ganglion_base::exit::Failure;
 use ganglion_consensus::ledger::HeatTerms;
 use ganglion_types::{Change, Hyperparameters, Manifest, Parameters, Role};
 
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::joined::Joined;
 use crate::doctor::room;
 use crate::units::show_bytes;

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::manifest::table_values;
 use ganglion_config::parameters;
 use ganglion_types::{Change, Manifest, Marking, Parameter, Parameters};
@@ -10,7 +11,6 @@ use serde_json::{Value, json};
 
 use super::current::Current;
 use crate::api::types::InForce;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::project::tested::Tested;
 use crate::models;

@@ -2,6 +2,7 @@
 
 use ganglion_api::params_json;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_openai::{CHAT, EMBEDDINGS};
 use ganglion_types::{Manifest, Tracks};
@@ -9,7 +10,6 @@ use serde_json::Value;
 
 use super::tracks;
 use crate::api::Client;
-use crate::cli::exit::Failure;
 
 const NAME_CHARS_MAX: usize = 64;
 

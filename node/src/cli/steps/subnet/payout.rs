@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::competition::{CompetitionRule, PayoutRule, show_percent};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::parameters;
 use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{
@@ -14,7 +15,6 @@ use serde_json::{Value, json};
 
 use super::current::Current;
 use crate::api::types::{InForce, ParameterRow};
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::voting::consequences::PRIVATE_EPOCHS;
 use crate::safety::cheating;

@@ -4,12 +4,12 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Parameters};
 use serde_json::{Value, json};
 
 use super::current::Current;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::safety::periods::{
     ABSENCE, IMMUNITY, NOTICE, PERIODS, Period, UNBONDING, VOTING, is_floodable, too_short,

@@ -4,10 +4,10 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::{Manifest, Phases, Role, TaskSpec, limits};
 use serde_json::{Value, json};
 
-use crate::cli::exit::Failure;
 use crate::manifest::params::{self, Assignment};
 use crate::manifest::round::{self, RoundBytes, RoundTimes};
 use crate::units;

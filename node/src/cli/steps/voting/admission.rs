@@ -1,12 +1,12 @@
 //! Counts and sends approvals of a validator's admission.
 
 use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
 use serde_json::json;
 
 use crate::cli::Global;
 use crate::cli::common::tables::units;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
 

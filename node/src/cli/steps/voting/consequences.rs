@@ -2,6 +2,7 @@
 
 use ganglion_api::Client;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_config::parameters;
 use ganglion_package::check_pinned;
 use ganglion_types::extensions::Rules;
@@ -12,7 +13,6 @@ use ganglion_types::{Change, Manifest, Rao};
 use super::diff;
 use super::task_params::from_json;
 use crate::api::types::{InForce, RevisionRow};
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::subnet::fields::with_duration;
 use crate::cli::steps::subnet::lifecycle::THRESHOLD_DIVISOR;

@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use ganglion_api::package::{PackageState, PackageStatus};
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, read_bytes};
 use ganglion_base::text::line;
 use ganglion_config::package::{FILE_NAME, Project};
@@ -14,7 +15,6 @@ use ganglion_types::package::{BYTES_MAX, PackageId};
 use similar::{ChangeTag, TextDiff};
 
 use crate::api::Client;
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::download::fetch;
 use crate::units::show_bytes;
 

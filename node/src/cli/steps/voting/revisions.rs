@@ -4,12 +4,12 @@ use std::fmt::Write as _;
 
 use ganglion_api::LastUpgrade;
 use ganglion_api::types::Revisions;
+use ganglion_base::exit::Failure;
 
 use crate::api::Client;
 use crate::api::types::{Amount, RevisionRow};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::units;
-use crate::cli::exit::Failure;
 use crate::cli::steps::voting::{consequences, task_params};
 
 /// Compares the stake of some votes with what decides.

@@ -1,13 +1,13 @@
 //! Sends a proposal or an approval, and reports its effect.
 
 use ganglion_api::types::Revisions;
+use ganglion_base::exit::Failure;
 use ganglion_types::Operation;
 use ganglion_types::parameters::Declaration;
 use serde_json::json;
 
 use crate::api::types::RevisionRow;
 use crate::cli::common::clock::EpochClock;
-use crate::cli::exit::Failure;
 use crate::cli::steps::project::fork_trial::require_forks;
 use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::Summary;

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files;
 use ganglion_types::package::{PARAM, without_package};
 use ganglion_types::{Manifest, ParamValue, TaskParams, Tracks};
@@ -12,7 +13,6 @@ use serde_json::Value;
 
 use super::task_params;
 use crate::api::types::{InForce, Revisions};
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::project::publishing;
 use crate::cli::steps::project::tested::{self, Tested};

@@ -5,6 +5,7 @@
 
 use ganglion_api::types::InForce;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::TaskParams;
 use ganglion_types::package::{PARAM, PackageId};
 
@@ -12,7 +13,6 @@ use super::consequences;
 use super::task_params::{difference, from_json};
 use super::voter::Voter;
 use crate::api::types::{RevisionRow, Revisions};
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::project::joined::Joined;
 use crate::cli::steps::subnet::heats;

@@ -3,12 +3,13 @@
 use clap::Args;
 use ganglion_api::types::Revisions;
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_types::Operation;
+use ganglion_wallet::Signer;
 
 use crate::api::types::Amount;
 use crate::cli::Global;
-use crate::cli::exit::Failure;
-use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender, Signer, Summary};
+use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender, Summary};
 use crate::keys::KeyKind;
 
 /// Why a subnet that follows a chain under `rules = 1` may be unable to pass a revision.

@@ -1,14 +1,16 @@
 //! `ganglion subnet relaunch`, `verify-successor` and `switch`: continue a halted subnet as a new one
 //! (`docs/spec/relaunch.md`).
 
-pub(crate) mod report;
 pub(crate) mod switch;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_admin::relaunch::parent::Parent;
+use ganglion_admin::relaunch::{load, verify};
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, shell_word};
 use ganglion_consensus::ledger::{RelaunchError, State};
 use ganglion_types::{Hotkey, Uid};
@@ -17,10 +19,7 @@ use crate::cli::Global;
 use crate::cli::common::address;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
-use crate::cli::exit::Failure;
 use crate::cli::steps::joining::switching;
-use crate::relaunch::parent::Parent;
-use crate::relaunch::{load, verify};
 use crate::{manifest, units};
 
 pub(super) use crate::cli::steps::joining::switching::{show, show_json};

@@ -4,19 +4,19 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use ganglion_admin::relaunch::handover::{self, Request};
+use ganglion_admin::relaunch::parent;
+use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_types::Manifest;
 use serde_json::json;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
-use crate::cli::exit::Failure;
 use crate::cli::steps::joining::switching::{PAUSE, Plan, is_serving};
 use crate::cli::steps::running::serve;
 use crate::cli::{Global, output};
 use crate::config::Relaunched;
-use crate::relaunch::handover::{self, Request};
-use crate::relaunch::parent;
 
 /// How long to wait for a started node to learn its addresses and produce an invitation.
 const INVITATION_WAIT: Duration = Duration::from_secs(5);
@@ -77,8 +77,8 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
     crate::cli::steps::subnet::safety::note(&successor, "");
     let parent =
         successor.succession().map(|succession| handover::parent_dir(&dir, &succession.subnet));
-    let is_service = crate::last_run::applies(&args.node.settings(), &global.home())
-        || crate::service::of_node(&dir).is_some();
+    let is_service = ganglion_admin::last_run::applies(&args.node.settings(), &global.home())
+        || ganglion_admin::service::of_node(&dir).is_some();
     let moved = Moved {
         id,
         parent: parent.filter(|dir| dir.exists()),

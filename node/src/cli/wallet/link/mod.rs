@@ -20,6 +20,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_api::states::WorkerStatus;
+use ganglion_base::exit::Failure;
 use ganglion_config::{paths, wallet};
 use ganglion_types::{Hotkey, Role};
 
@@ -31,7 +32,6 @@ use crate::cli::common::address::local_key;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::password::PasswordArgs;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::lead_warning::LeadArgs;
 use crate::cli::steps::signing::role::{RoleFlag, SeedArgs};
 use crate::cli::steps::signing::sending::{SendArgs, Sender, after_success};
@@ -181,7 +181,8 @@ pub(crate) fn run(global: &Global, args: &LinkArgs) -> Result<(), Failure> {
         report.serve = Some(linker.serve(role, args.seed)?);
     }
     let link = after_success(link_of(&sender.client, &hotkey)).flatten();
-    let row = link.as_ref().and_then(|link| link.uid).and_then(|_| sender.member(&key).ok());
+    let row =
+        link.as_ref().and_then(|link| link.uid).and_then(|_| sender.wallet().member(&key).ok());
     report.print(global, link.as_ref(), row.as_ref().map(|row| row.role.name()))
 }
 

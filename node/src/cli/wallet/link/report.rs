@@ -1,5 +1,6 @@
 //! Formats the output of `ganglion link`.
 
+use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_types::{Hotkey, Role};
 use serde_json::json;
@@ -8,7 +9,6 @@ use super::steps::Sent;
 use crate::api::links::{LinkRow, Links};
 use crate::api::types::{OpCheck, RegistryView};
 use crate::cli::common::clock::EpochClock;
-use crate::cli::exit::Failure;
 use crate::cli::steps::signing::hints::refusal;
 use crate::cli::steps::subnet::external::table;
 use crate::cli::{Global, output};

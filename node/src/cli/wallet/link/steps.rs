@@ -3,19 +3,19 @@
 use std::path::PathBuf;
 
 use ganglion_api::states::OpState;
+use ganglion_base::exit::Failure;
 use ganglion_config::wallet::Sr25519Key;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp, Role, Signature};
+use ganglion_wallet::journal::Journal;
+use ganglion_wallet::signed::Signed;
+use ganglion_wallet::tracker::{Resolution, Tracker};
 
 use crate::api::types::OpCheck;
-use crate::cli::exit::Failure;
 use crate::cli::output;
 use crate::cli::steps::signing::hints::refusal;
-use crate::cli::steps::signing::journal::Journal;
 use crate::cli::steps::signing::role::{SeedArgs, draft_tail};
-use crate::cli::steps::signing::sending::{self, Sender};
-use crate::cli::steps::signing::signed::Signed;
-use crate::cli::steps::signing::tracker::{Resolution, Tracker};
+use crate::cli::steps::signing::sending::Sender;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// An operation that a node has accepted.
@@ -44,7 +44,7 @@ impl<'a> Linker<'a> {
         (path, key): (PathBuf, Hotkey),
         revoke: bool,
     ) -> Self {
-        let journal = sender.journal(key.as_bytes());
+        let journal = sender.wallet().journal(key.as_bytes());
         Self { sender, journal, wallet, path, key, pair: None, revoke }
     }
 
@@ -52,12 +52,12 @@ impl<'a> Linker<'a> {
     pub(super) fn check(&self) -> Result<OpCheck, Failure> {
         let draft = LinkOp::new(self.wallet.hotkey(), self.revoke, Signature::new([0; 64]));
         let op = self.operation(draft, valid_until(self.closing()?));
-        sending::check(&self.sender.client, self.sender.subnet, &op)
+        ganglion_wallet::check(&self.sender.client, self.sender.subnet, &op)
     }
 
     /// Returns whether the node's key is known to have a uid with this role.
     pub(super) fn has_role(&self, role: Role) -> bool {
-        self.sender.member(&self.key).is_ok_and(|row| row.role == role.into())
+        self.sender.wallet().member(&self.key).is_ok_and(|row| row.role == role.into())
     }
 
     /// Makes or revokes the link.
@@ -78,7 +78,7 @@ impl<'a> Linker<'a> {
         let signed = Signed::new(subnet, self.operation(link, until), &pair, closing)?;
         let lock = self.journal.lock()?;
         let entry = self.journal.record(&signed);
-        let mut tracker = self.sender.tracker(&self.journal, signed, entry);
+        let mut tracker = self.sender.wallet().tracker(&self.journal, signed, entry);
         let refused = tracker.submit(true);
         drop(lock);
         self.finish(tracker, refused.map(Resolution::Refused))
@@ -97,7 +97,7 @@ impl<'a> Linker<'a> {
         let (signer, _) = self.sender.hotkey_at(self.path.clone(), *self.key.as_bytes())?;
         let serve = Operation::Serve { role, seed_tail: seed.tail(role, &pair) };
         let (tracker, refused) =
-            self.sender.sign_and_submit(&self.journal, (&signer, &pair), &serve)?;
+            self.sender.wallet().sign_and_submit(&self.journal, (&signer, &pair), &serve)?;
         self.finish(tracker, refused)
     }
 
@@ -129,7 +129,7 @@ impl<'a> Linker<'a> {
         };
         let Some((signed, entry)) = earlier else { return Ok(None) };
         output::note(&format!("An earlier run sent operation {}; following it.", signed.id()));
-        self.finish(self.sender.tracker(&self.journal, signed, entry), None).map(Some)
+        self.finish(self.sender.wallet().tracker(&self.journal, signed, entry), None).map(Some)
     }
 
     fn is_same(&self, earlier: &Signed) -> bool {
@@ -143,7 +143,7 @@ impl<'a> Linker<'a> {
         mut tracker: Tracker<'_>,
         refused: Option<Resolution>,
     ) -> Result<Sent, Failure> {
-        let resolution = refused.map_or_else(|| self.sender.follow(&mut tracker), Ok)?;
+        let resolution = refused.map_or_else(|| self.sender.wallet().follow(&mut tracker), Ok)?;
         let id = tracker.signed.id();
         tracker.close(&resolution, "")?;
         let epoch = match resolution {

@@ -1,1 +1,0 @@
-//! Describes what a successor carries over, and what it changes on purpose.
