@@ -162,7 +162,7 @@ pub(crate) async fn examine(config: Result<Config, config::ConfigError>, online:
     let key = files::key(&config, manifest.as_ref(), &mut report);
     access::check(&config.data_dir, &mut report);
     machine::memory(&mut report);
-    machine::open_files(config.max_connections, manifest.as_ref(), &mut report);
+    machine::open_files(config.values.max_connections, manifest.as_ref(), &mut report);
     let Some(manifest) = manifest else {
         files::directory(&config, &mut report);
         return report;

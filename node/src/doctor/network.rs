@@ -133,7 +133,7 @@ pub(super) fn ports(target: &Target, report: &mut Report) {
     // the IPv4 port.
     for is_ipv6 in [false, true] {
         let all = addresses().filter(|(at, _)| !is_skipped(at)).chain([(target.config.api, "api")]);
-        let metrics = target.config.metrics_address();
+        let metrics = target.config.values.metrics;
         let all = all.chain(metrics.map(|address| (address, "metrics")));
         // Keep the listeners open, to detect two settings with the same port.
         let mut listeners = Vec::new();

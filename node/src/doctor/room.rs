@@ -33,7 +33,7 @@ pub(crate) fn shortage(config: &Config, manifest: &Manifest) -> Option<String> {
         config.data_dir.ancestors().find_map(|dir| ganglion_base::available_space(dir).ok())?;
     let stored = bytes_below(&config.data_dir.join("submissions"));
     let on_disk = free.saturating_add(stored).saturating_sub(RESERVE_BYTES);
-    let room = on_disk.min(config.competition().submission_quota.unwrap_or(u64::MAX));
+    let room = on_disk.min(config.values.submission_quota.unwrap_or(u64::MAX));
     (room < needed).then(|| {
         let [needed, room] = [needed, room].map(show_bytes);
         format!("a full heat needs {needed} of disk, and this node has room for {room}")

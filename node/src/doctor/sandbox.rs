@@ -24,7 +24,7 @@ fn leaves_runner_to_node(config: &Config, manifest: &Manifest) -> bool {
     let settings = config.competition();
     config.package_worker().is_some()
         || ganglion_admin::owner::is_of_another_user(&config.data_dir)
-        || (has_package && settings.host_leader && settings.runner_command.is_empty())
+        || (has_package && config.values.host_leader && settings.runner_command.is_empty())
 }
 
 /// Starts the runner in the sandbox without a submission. If only the node may start the runner, as
@@ -47,7 +47,7 @@ pub(crate) async fn test(
 
 /// Refuses the settings of a validator that would also host the leader on its card.
 pub(crate) fn require_own_card(config: &Config, limits: &Limits) -> Result<(), MachineFault> {
-    if limits.has_gpu() && config.competition().host_leader {
+    if limits.has_gpu() && config.values.host_leader {
         return Err(MachineFault::Gpu(SHARED_CARD.into()));
     }
     Ok(())
@@ -81,13 +81,13 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         if let Err(fault) = require_own_card(config, &limits) {
             return report.failed(fault.code(), &fault);
         }
-    } else if limits.has_gpu() && settings.host_leader && target.lock_holder.is_some() {
+    } else if limits.has_gpu() && config.values.host_leader && target.lock_holder.is_some() {
         return report
             .note("gpu", "the running node tests the card, and reports a fault as a notice");
     }
     if settings.runner_command.is_empty()
         && !roles.contains(&Some(Role::Validator))
-        && !settings.host_leader
+        && !config.values.host_leader
     {
         let note = "no runner: set runner_command before this node validates or hosts the leader";
         return report.note("sandbox", note);

@@ -77,7 +77,7 @@ impl Listeners {
         let gateway = bind_optional("gateway", serving.gateway, "serving the OpenAI routes")?;
         let explorer =
             bind_optional("explorer", serving.explorer.listen, "publishing the explorer")?;
-        let metrics = bind_optional("metrics", config.metrics_address(), "serving metrics")?;
+        let metrics = bind_optional("metrics", config.values.metrics, "serving metrics")?;
         announce(&config.data_dir, api_address);
 
         Ok(Self {

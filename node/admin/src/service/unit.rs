@@ -263,8 +263,7 @@ impl<'a> Unit<'a> {
         let all = named
             .map(PathBuf::from)
             .chain([".cache", ".triton"].map(|name| self.account.home.join(name)));
-        let runs_package =
-            self.config.package_worker().is_some() || self.config.competition().host_leader;
+        let runs_package = self.config.package_worker().is_some() || self.config.values.host_leader;
         let is_needed = runs_package && !self.config.package_settings().confines_all;
         all.filter(|path| is_needed && path.is_absolute()).collect()
     }

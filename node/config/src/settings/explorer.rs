@@ -4,50 +4,9 @@ use std::net::SocketAddr;
 
 use ganglion_base::units::parse_size;
 
+use super::declarations::{DOWNLOAD_RATE, EXPLORER, EXPLORER_HOSTS, EXPLORER_PLAYGROUND};
 use super::resolve::Resolver;
 use super::serving::{address, host};
-use super::table::{Setting, setting};
-
-pub(super) const EXPLORER: Setting = setting!(
-    "explorer",
-    "GANGLION_EXPLORER",
-    false,
-    "address:port",
-    "an address of this machine",
-    "",
-    "Address of a second listener that serves only the explorer and the read-only routes it needs. \
-     Point a reverse proxy here. The API port serves the explorer in any case."
-);
-pub(super) const EXPLORER_HOSTS: Setting = setting!(
-    "explorer_hosts",
-    "GANGLION_EXPLORER_HOSTS",
-    true,
-    "host names",
-    "0 to 32 names without a port",
-    "[]",
-    "Host names under which the explorer is published. On the API port too, these names get only the \
-     explorer and its read-only routes."
-);
-pub(super) const EXPLORER_PLAYGROUND: Setting = setting!(
-    "explorer_playground",
-    "GANGLION_EXPLORER_PLAYGROUND",
-    false,
-    "word",
-    "true or false",
-    "\"false\"",
-    "Whether visitors of the published explorer may send tasks and chat requests to miners, as this \
-     node. API keys and their limits apply to both."
-);
-pub(super) const DOWNLOAD_RATE: Setting = setting!(
-    "download_rate",
-    "GANGLION_DOWNLOAD_RATE",
-    false,
-    "size",
-    "0, or at least 1MiB",
-    "\"8MiB\"",
-    "Bytes per second that all of the explorer's downloads share. Keep it well below this machine's \
-     upload bandwidth, which the node also needs for tasks and answers. 0 turns the downloads off."
-);
 
 /// The lowest `download_rate`. Below it, the pauses within a download could reach a proxy's timeout.
 const DOWNLOAD_RATE_MIN: u64 = 1 << 20;

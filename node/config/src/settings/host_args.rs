@@ -2,7 +2,8 @@
 
 use std::path::Path;
 
-use super::competition::{GpuSettings, SANDBOX_COMMAND};
+use super::competition::GpuSettings;
+use super::declarations::SANDBOX_COMMAND;
 use super::package::PackageSettings;
 use super::resolve::Resolver;
 use super::{ConfigArgs, ConfigError};

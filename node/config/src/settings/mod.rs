@@ -4,14 +4,13 @@
 //! [`Config::shown`] records each value's source for `ganglion config show`.
 
 pub(crate) mod anchor;
-mod args;
 pub(crate) mod bootnodes;
 mod competition;
+mod declarations;
 pub(crate) mod edit;
 mod explorer;
 pub(crate) mod history;
 pub(crate) mod host_args;
-pub(crate) mod metrics;
 pub(crate) mod node_flag;
 pub(crate) mod package;
 pub(crate) mod reach;
@@ -26,29 +25,31 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
+use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
+use ganglion_base::files::FileError;
+use ganglion_persist::snapshots::Checkpoint;
+use ganglion_types::Role;
+
+use crate::home::Home;
+use crate::keys::PasswordSource;
+
 pub use anchor::{
     AnchorBackend, AnchorConfig, AnchorFees, EvmConfig, SubstrateConfig, SubstratePlace,
 };
 pub use anchor::{contract, genesis};
-pub use args::ConfigArgs;
 pub use competition::CompetitionSettings;
 pub use competition::GpuSettings;
+pub use declarations::{ConfigArgs, SETTINGS, Values};
 pub use edit::write_settings;
 pub use explorer::Explorer;
-use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
-use ganglion_base::files::FileError;
 pub use ganglion_p2p::{Nat, Relay};
-use ganglion_persist::snapshots::Checkpoint;
-use ganglion_types::Role;
 pub use history::History;
 pub use host_args::HostArgs;
 pub use package::{PackageSettings, is_variable_name};
 pub use relaunched::Relaunched;
 pub use resolve::resolve;
 pub use serving::{Conduct, Serving};
-pub use table::{SETTINGS, Setting, render};
-
-use crate::keys::PasswordSource;
+pub use table::{Setting, render};
 
 /// Name of the settings file in the data directory.
 pub const FILE_NAME: &str = "node.toml";
@@ -182,16 +183,12 @@ pub struct Config {
     pub worker_startup_timeout: std::time::Duration,
     /// The model server, the gateway and probes. With a `worker_url`, `worker` is [`Worker::Auto`].
     pub serving: Serving,
-    /// Maximum number of peer connections.
-    pub max_connections: u32,
-    /// Maximum number of uids with per-uid metrics.
-    pub metrics_uids: u32,
     /// Cut to trust when joining by a snapshot.
     pub checkpoint: Option<Checkpoint>,
     /// Whether the items of every epoch are kept.
     pub archive: bool,
-    /// Epochs between snapshots; 0 for none.
-    pub snapshot_every: u64,
+    /// The settings that stand alone.
+    pub values: Values,
     /// RPC endpoint of the chain that registers participants.
     pub registry_rpc: Option<String>,
     /// Where epochs are anchored.
@@ -205,9 +202,7 @@ pub struct Config {
     audit_calls: bool,
     worker_references: Vec<String>,
     gaps: history::Gaps,
-    dial_private: bool,
     packages: package::PackageSettings,
-    metrics: Option<SocketAddr>,
     home: PathBuf,
     shown: Vec<Shown>,
 }
@@ -333,6 +328,16 @@ fn flag_name(key: &str) -> String {
     // A list's flag is repeated for each value, so its name is singular.
     let name = if is_list { key.strip_suffix('s').unwrap_or(key) } else { key };
     name.replace('_', "-")
+}
+
+impl ConfigArgs {
+    /// Returns the node's data directory.
+    ///
+    /// # Errors
+    /// If the node's name is invalid.
+    pub fn data_dir(&self, home: &Home) -> Result<PathBuf, crate::keys::KeyError> {
+        self.data_dir.clone().map_or_else(|| home.node(&self.node), Ok)
+    }
 }
 
 #[cfg(test)]

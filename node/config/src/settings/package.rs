@@ -4,78 +4,12 @@ use std::path::PathBuf;
 
 use ganglion_types::Role;
 
+use super::declarations::{
+    CONFINE_PACKAGES, PACKAGE_ENV, PACKAGE_PATHS, PACKAGE_WORKER, TEST_DATA, TRIAL_ROUNDS, WORKER,
+    WORKER_COMMAND, WORKER_URL,
+};
 use super::resolve::{CONFLICT_HINT, Resolver, Violation, precedence};
-use super::serving::WORKER_URL;
-use super::table::{Setting, ValueKind, WORKER, WORKER_COMMAND, setting};
 use super::{Config, Worker};
-
-pub(super) const PACKAGE_WORKER: Setting = setting!(
-    "package_worker",
-    "GANGLION_PACKAGE_WORKER",
-    false,
-    "word",
-    "validator or miner",
-    "",
-    "Runs this program of the subnet's package as the worker, once `ganglion package allow` permits \
-     it, and follows upgrades. A registered node runs the program of its role in the ledger."
-);
-
-pub(super) const CONFINE_PACKAGES: Setting = setting!(
-    "confine_packages",
-    "GANGLION_CONFINE_PACKAGES",
-    false,
-    "word",
-    "true or false",
-    "\"false\"",
-    "Whether every package is confined, and none runs where that is impossible. Otherwise only a \
-     package that declares itself `confined` is. Confined code cannot open the node's key files."
-);
-
-pub(super) const PACKAGE_PATHS: Setting = setting!(
-    "package_paths",
-    "GANGLION_PACKAGE_PATHS",
-    true,
-    "paths",
-    "at most 32",
-    "[]",
-    "Further files and directories that a confined package may read and change, such as a cache of \
-     models. A path with this node's keys, data or programs is refused."
-);
-
-pub(super) const PACKAGE_ENV: Setting = setting!(
-    "package_env",
-    "GANGLION_PACKAGE_ENV",
-    true,
-    "names",
-    "at most 256",
-    "[]",
-    "Variables of the node's environment that a confined package gets, such as HF_TOKEN. Otherwise it \
-     gets only those that select languages, devices, threads, certificates and proxies."
-);
-
-pub(super) const TRIAL_ROUNDS: Setting = setting!(
-    "trial_rounds",
-    "GANGLION_TRIAL_ROUNDS",
-    false,
-    "word",
-    "true or false",
-    "\"true\"",
-    "Whether a validator runs a test round of an approved upgrade before it takes effect, if the \
-     node may run its code. The new validator and miner then run beside the worker, and need \
-     memory of their own. With false, it does not compare its tasks with the author's either."
-);
-
-pub(super) const TEST_DATA: Setting = setting!(
-    "test_data",
-    "GANGLION_TEST_DATA",
-    false,
-    "path",
-    "a directory or a file",
-    "",
-    "A validator's private test set, which only the scorer in force may read, as `ctx.data`. Every \
-     package is then confined, where that is possible. Restart the node after changing the files."
-)
-.of_kind(ValueKind::Path);
 
 /// How the operator wants packages run.
 #[derive(Clone, Debug, Default)]

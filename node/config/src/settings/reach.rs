@@ -1,34 +1,9 @@
-//! The settings `nat`, `relay` and `dial_private`.
+//! The settings `nat` and `relay`.
 
-use super::resolve::{Resolver, boolean};
-use super::table::{Setting, setting};
-use super::{Config, Nat, Relay};
+use super::resolve::Resolver;
+use super::{Nat, Relay};
 
-pub(super) const DIAL_PRIVATE: Setting = setting!(
-    "dial_private",
-    "GANGLION_DIAL_PRIVATE",
-    false,
-    "word",
-    "true or false",
-    "\"false\"",
-    "Whether to dial every private address that peers advertise. Otherwise the node dials those on \
-     its own networks, and the others only if a bootnode has a private address. Hosting providers \
-     treat such dials as scans."
-);
-
-impl Config {
-    /// Returns the setting `dial_private`.
-    #[must_use]
-    pub const fn dials_private(&self) -> bool {
-        self.dial_private
-    }
-}
-
-impl Resolver<'_> {
-    pub(super) fn dial_private(&mut self) -> bool {
-        self.single(&DIAL_PRIVATE, boolean).unwrap_or_default()
-    }
-}
+impl Resolver<'_> {}
 
 pub(super) fn nat(text: &str) -> Result<Nat, String> {
     match text {
@@ -50,8 +25,8 @@ pub(super) fn relay(text: &str) -> Result<Relay, String> {
 
 #[cfg(test)]
 mod tests {
+    use super::super::declarations::SETTINGS;
     use super::*;
-    use crate::settings::SETTINGS;
 
     /// The documented values are all accepted, and include the default.
     #[test]

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use ganglion_base::files::shell_word;
 
+use super::declarations::{WORKER_COMMAND, WORKER_HOST};
 use super::resolve::{Resolver, Violation, given_words};
-use super::table::{Setting, WORKER_COMMAND, setting};
 use super::{Config, Worker};
 use crate::paths;
 
@@ -13,17 +13,6 @@ use crate::paths;
 const SSH_DIR: &str = "ssh";
 /// Runs a worker, and not a sandbox, when its `$0` is `worker_host`.
 const SCRIPT: &str = include_str!("../../../../deploy/sandbox/ssh.sh");
-
-pub(super) const WORKER_HOST: Setting = setting!(
-    "worker_host",
-    "GANGLION_WORKER_HOST",
-    false,
-    "address",
-    "[USER@]HOST[:PORT]",
-    "",
-    "Machine on which worker_command runs, over SSH. The connection uses only ssh/id_ed25519 and \
-     ssh/known_hosts in the data directory (docs/guides/remote-workers.md)."
-);
 
 impl Config {
     /// Returns the directory of the SSH files if `worker_host` is set. [`Config::worker`] is then the

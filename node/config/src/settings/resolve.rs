@@ -5,21 +5,25 @@ use std::time::Duration;
 
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::document::{Notes, Problems, Section};
-use ganglion_base::files;
-use ganglion_base::files::FileError;
+use ganglion_base::files::{self, FileError};
 use ganglion_base::words;
 use multiaddr::{Multiaddr, Protocol};
 use toml_edit::Item;
 
 use super::anchor::socket_url;
-use super::serving::{WORKER_REFERENCES, WORKER_URL, reference};
-use super::table::*;
+use super::declarations::{
+    API, ARCHIVE, BOOTNODES, CHECKPOINT, EXTERNAL, HOTKEY, LISTEN, LOG_FORMAT, LOG_LEVEL, MANIFEST,
+    NAT, PASSWORD_FILE, REGISTRY_RPC, RELAY, SETTINGS, WORKER, WORKER_COMMAND, WORKER_REFERENCES,
+    WORKER_STARTUP_TIMEOUT, WORKER_URL,
+};
+use super::serving::reference;
 use super::{
     Address, Config, ConfigArgs, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach,
 };
 use crate::home::Home;
 use crate::keys::{KeyKind, PasswordSource, Prompt};
 use crate::paths;
+use crate::settings::Setting;
 
 /// Size limit of `node.toml`; far more than all settings need.
 pub(super) const BYTES_MAX: u64 = 256 * 1024;
@@ -76,7 +80,6 @@ pub fn resolve(
     let external = r.list(&EXTERNAL, 0, 8, |text| address(text, false));
     let nat = r.single(&NAT, reach::nat);
     let relay = r.single(&RELAY, reach::relay);
-    let dial_private = r.dial_private();
     let bootnodes = r.list(&BOOTNODES, 0, 32, |text| address(text, true));
     let api = r.single(&API, super::serving::address);
     let log_level = r.single(&LOG_LEVEL, log_filter);
@@ -92,14 +95,11 @@ pub fn resolve(
     let worker_references = r.list(&WORKER_REFERENCES, 0, 16, reference);
     let competition = r.competition();
     let gaps = r.gaps();
-    let max_connections = r.single(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
-    let metrics = r.single(&super::metrics::METRICS, super::serving::address);
-    let metrics_uids = r.single(&METRICS_UIDS, |text| number(text, 0, 4_096));
     let checkpoint = r.single(&CHECKPOINT, checkpoint);
     let archive = r.single(&ARCHIVE, boolean);
-    let snapshot_every = r.single(&SNAPSHOT_EVERY, |text| number(text, 0, 1_000_000));
     let registry_rpc = r.single(&REGISTRY_RPC, socket_url);
     let (anchor, anchor_fees, anchor_publishers) = r.anchoring();
+    let values = r.values();
 
     Ok(Config {
         // This comes first: it fails if a value below is missing.
@@ -119,11 +119,8 @@ pub fn resolve(
         worker: worker.expect(CHECKED),
         worker_startup_timeout: worker_startup_timeout.expect(CHECKED),
         serving,
-        max_connections: max_connections.expect(CHECKED),
-        metrics_uids: metrics_uids.expect(CHECKED),
         checkpoint,
         archive: archive.expect(CHECKED),
-        snapshot_every: snapshot_every.expect(CHECKED).into(),
         registry_rpc,
         anchor: anchor.expect(CHECKED),
         anchor_fees,
@@ -134,9 +131,8 @@ pub fn resolve(
         audit_calls,
         worker_references,
         gaps,
-        dial_private,
         packages,
-        metrics,
+        values,
         home: home.path().to_owned(),
     })
 }
@@ -188,10 +184,11 @@ impl<'a> Resolver<'a> {
     }
 
     /// Returns each setting's value and source, or every problem that was found.
-    pub(super) fn finish(self) -> Result<Vec<Shown>, ConfigError> {
+    pub(super) fn finish(mut self) -> Result<Vec<Shown>, ConfigError> {
         if !self.problems.is_empty() {
             return Err(ConfigError::Problems(self.problems));
         }
+        self.shown.sort_by_key(|shown| SETTINGS.iter().position(|it| it.field.key == shown.key));
         Ok(self.shown)
     }
 

@@ -57,10 +57,10 @@ pub(super) fn host(
             network: network.clone(),
             jobs,
             view: view.clone(),
-            metrics: DriverMetrics::new(config.metrics_uids),
+            metrics: DriverMetrics::new(config.values.metrics_uids),
             clock: Clock::start(),
             runtime: tokio::runtime::Handle::current(),
-            snapshot_every: config.snapshot_every,
+            snapshot_every: config.values.snapshot_every,
             archive: config.archive,
         },
     })
@@ -99,11 +99,11 @@ pub(super) fn network_config(
         external: address_texts(&config.external),
         bootnodes: address_texts(&config.bootnodes),
         known: known.collect(),
-        max_peers: usize::try_from(config.max_connections).unwrap_or(64),
+        max_peers: usize::try_from(config.values.max_connections).unwrap_or(64),
         archive: config.archive,
         nat: config.nat,
         relay: config.relay,
-        dials_private: config.dials_private(),
+        dials_private: config.values.dial_private,
         ..p2p::Config::new(hotkey.signing_key().clone(), subnet)
     })
 }
@@ -175,7 +175,7 @@ pub(super) fn workers(
     let sandbox = manifest.hyperparameters.extensions.competition.map(|_| sandbox_of(config));
     if let Some(sandbox) = sandbox.clone()
         && let Some((limits, subnet)) = conditions(&now.state, tracks.default_id())
-        && (role == Some(Role::Validator) || config.competition().host_leader)
+        && (role == Some(Role::Validator) || config.values.host_leader)
         && !(crate::package::of(&now.state).is_some()
             && packages.is_some_and(|packages| packages.provides_runner()))
     {
@@ -195,13 +195,13 @@ fn hosted_leader(config: &Config, server: &Server) -> Option<HostedLeader> {
     let (runners, submissions) = workers.runners().zip(workers.submissions().cloned())?;
     let view = server.view.clone();
     let key = server.key.clone();
-    config.competition().host_leader.then(|| HostedLeader::spawn(runners, submissions, view, key))
+    config.values.host_leader.then(|| HostedLeader::spawn(runners, submissions, view, key))
 }
 
 /// Opens the submission store. Returns `None` if the subnet is not a competition.
 fn submissions(config: &Config, view: &View, network: &p2p::Handle) -> Option<Submissions> {
     view.state().hyperparameters().extensions.competition?;
-    let settings = config.competition();
+    let settings = &config.values;
     let options = submissions::Options {
         quota: settings.submission_quota,
         host_leader: settings.host_leader,

@@ -2,12 +2,11 @@
 #![allow(missing_docs, missing_debug_implementations, reason = "only tests use it")]
 
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
 use std::time::Duration;
 
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_config::home::Home;
-use ganglion_config::package::{allow, saved_archive};
+use ganglion_config::package::saved_archive;
 use ganglion_config::settings::{ConfigArgs, resolve};
 use ganglion_p2p::{self as p2p, Event};
 use ganglion_sandbox::archive;

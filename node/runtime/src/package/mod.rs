@@ -140,7 +140,7 @@ impl Packages {
             network: network.clone(),
             package_worker: config.package_worker(),
             intended_role: ganglion_config::intended_role::read(&config.data_dir),
-            hosts_leader: competition.host_leader && competition.runner_command.is_empty(),
+            hosts_leader: config.values.host_leader && competition.runner_command.is_empty(),
             host,
             worker: OnceLock::new(),
             local: Mutex::new(LocalState { data, ..LocalState::default() }),

@@ -7,7 +7,6 @@ use std::{assert_matches, fs};
 use ganglion_api::package::PackageState;
 use ganglion_config::package::{Consent, allow, withdraw};
 use ganglion_package::Packed;
-use ganglion_sandbox::archive;
 use ganglion_types::package::BYTES_MAX;
 use ganglion_worker::WorkerState;
 

@@ -5,36 +5,6 @@ use clap::{Arg, Command};
 /// A heading or a command's path, with long flag names separated by spaces.
 type Row = (&'static str, &'static str);
 
-/// Headings that replace "Settings". A flag that is not listed stays there.
-const SETTINGS: [Row; 6] = [
-    ("Network", "listen external nat relay dial-private bootnode max-connections"),
-    (
-        "Worker",
-        "worker worker-command worker-host worker-startup-timeout worker-url worker-api-key-file \
-         worker-model worker-concurrency worker-reference package-worker confine-packages \
-         package-path package-env trial-rounds test-data",
-    ),
-    (
-        "Gateway",
-        "gateway gateway-host gateway-queue-time gateway-stall-timeout call-time-limit cors-origin \
-         audit-gateway audit-token-file audit-calls",
-    ),
-    (
-        "Competitions",
-        "runner-command runner-path sandbox-command gpu gpu-check-command host-leader host-track \
-         offer-leader submission-quota",
-    ),
-    (
-        "History",
-        "checkpoint require-checkpoint wait-if-empty archive history-epochs prune-log snapshot-every",
-    ),
-    (
-        "Monitoring",
-        "explorer explorer-host explorer-playground download-rate metrics metrics-uids log-level \
-         log-format",
-    ),
-];
-
 const JOIN: [Row; 2] = [
     ("Role", "mine validate stake submit allow-code once"),
     ("Registration", "name coldkey payee no-password yes burn max-price threads skip-self-test"),
@@ -129,10 +99,9 @@ fn for_each_command(command: Command, path: &str, change: fn(Command, &str) -> C
 pub(crate) fn group(program: Command) -> Command {
     for_each_command(program, "", |command, path| {
         command.mut_args(|arg| {
-            let headings: &[Row] = match (arg.get_help_heading(), path) {
-                (Some("Settings"), _) => &SETTINGS,
-                (_, "join") => &JOIN,
-                (_, "subnet new") => &SUBNET_NEW,
+            let headings: &[Row] = match path {
+                "join" => &JOIN,
+                "subnet new" => &SUBNET_NEW,
                 _ => &[],
             };
             match headings.iter().find(|(_, flags)| is_listed(&arg, flags)) {
@@ -200,7 +169,6 @@ mod tests {
         let program = program();
         let rows = COMMON
             .into_iter()
-            .chain(SETTINGS.map(|row| ("run", row.1)))
             .chain(JOIN.map(|row| ("join", row.1)))
             .chain(SUBNET_NEW.map(|row| ("subnet new", row.1)));
         for (path, flags) in rows {

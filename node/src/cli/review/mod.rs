@@ -239,7 +239,7 @@ impl Review<'_> {
         let config = send
             .api
             .local_config(self.global)
-            .filter(|config| config.package_worker().is_some() || config.competition().host_leader);
+            .filter(|config| config.package_worker().is_some() || config.values.host_leader);
         let Some(config) = config else {
             output::note(&format!(
                 "No node here runs the package, so none was allowed to. To confirm that your own \

@@ -78,9 +78,8 @@ pub(crate) fn run(global: &Global, args: &PayeeArgs) -> Result<(), Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+
     use crate::cli::steps::prizes::payee::superseding;
-    use crate::keys::KeyPair;
     use crate::keys::KeyPair;
     use ganglion_chain::prize::{Account, Note};
 

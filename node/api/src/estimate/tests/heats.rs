@@ -3,7 +3,6 @@
 use super::*;
 use crate::estimate::entry_estimate;
 use crate::heat::{EntryVerdict, HeatPlace};
-use crate::states::Outlook;
 use crate::submissions::SubmissionDetail;
 
 const THIRD: Uid = Uid::new(3);

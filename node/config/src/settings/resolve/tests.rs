@@ -1,6 +1,8 @@
 //! Tests of the precedence and validation of settings.
 
 use super::*;
+use crate::settings::declarations::SETTINGS;
+use crate::settings::render;
 
 struct Case {
     dir: tempfile::TempDir,
@@ -47,7 +49,7 @@ fn defaults_apply_if_nothing_is_set() {
     assert_eq!(config.hotkey, Path::new("/h/keys/hotkeys/default.json"));
     assert_eq!(config.listen[0].as_str(), "/ip4/127.0.0.1/tcp/7800");
     assert_eq!(config.api, "127.0.0.1:7880".parse().unwrap());
-    assert_eq!((config.max_connections, config.metrics_uids), (128, 256));
+    assert_eq!((config.values.max_connections, config.values.metrics_uids), (128, 256));
     assert_eq!((config.worker, config.log_format), (Worker::Auto, LogFormat::Pretty));
     assert_eq!(config.shown.len(), SETTINGS.len());
     assert!(config.shown.iter().all(|shown| shown.source == Source::Default));
@@ -304,7 +306,7 @@ fn a_rendered_file_reads_back_and_sets_only_what_was_given() {
         ("metrics_uids", vec!["5".to_owned()]),
     ];
     let config = Case::new(&render(&given)).resolve().unwrap();
-    assert_eq!((config.listen.len(), config.metrics_uids), (2, 5));
+    assert_eq!((config.listen.len(), config.values.metrics_uids), (2, 5));
     let set = config.shown().iter().filter(|shown| shown.source != Source::Default);
     assert_eq!(
         set.map(|shown| shown.key).collect::<Vec<_>>(),
@@ -335,7 +337,7 @@ fn the_runners_files_are_found_beside_the_settings_and_keys_are_private() {
     let competition = config.competition();
     assert_eq!(competition.runner_command, ["python3", dir.join("r.py").to_str().unwrap()]);
     assert_eq!(competition.runner_paths, [dir.join("lib"), "/opt/x".into()]);
-    assert!(competition.host_leader && competition.sandbox_command.is_empty());
+    assert!(config.values.host_leader && competition.sandbox_command.is_empty());
     assert_eq!(config.private_paths(), [config.hotkey.clone(), "/secret".into(), "/h".into(), dir]);
 }
 
@@ -343,7 +345,7 @@ fn the_runners_files_are_found_beside_the_settings_and_keys_are_private() {
 fn the_leader_is_offered_only_on_request_and_downloads_are_off_or_fast_enough() {
     let resolve = |file: &str| {
         let config = Case::new(file).resolve().ok()?;
-        Some((config.competition().offer_leader, config.serving.explorer.download_rate))
+        Some((config.values.offer_leader, config.serving.explorer.download_rate))
     };
     assert_eq!(resolve(""), Some((false, crate::settings::Explorer::default().download_rate)));
     assert_eq!(resolve("offer_leader = true\ndownload_rate = '1MiB'"), Some((true, 1 << 20)));

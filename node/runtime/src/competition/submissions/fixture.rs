@@ -11,7 +11,7 @@ use ganglion_types::extensions::Rules;
 use ganglion_types::marking::Sheet;
 use ganglion_types::op::PowChallenge;
 use ganglion_types::proto::submission_response::Content;
-use ganglion_types::submission::{PART_BYTES, SubmissionIndex, commitment};
+use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 use ganglion_types::{
     Body, Change, Coldkey, Competition, Digest, GenesisParticipant, Item, Manifest, Operation,
     Parameter, PayoutRules, Rao, RegistryOp, Role, Track, TrackId, Tracks, Uid, WeightCommit,

@@ -1,22 +1,15 @@
 //! Tests of submission transfer and storage.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
+use std::sync::atomic::Ordering;
 use std::{assert_matches, fs};
 
 use ganglion_consensus::ledger::State;
-use ganglion_p2p::{self as p2p, Event};
-use ganglion_types::op::PowChallenge;
 use ganglion_types::proto::submission_request::Wanted;
 use ganglion_types::proto::submission_response::Content;
-use ganglion_types::submission::{PART_BYTES, SubmissionIndex, commitment};
-use ganglion_types::{
-    Body, Competition, Digest, GenesisParticipant, Item, Manifest, Operation, PayoutRules, Rao,
-    RegistryOp, proto,
-};
+use ganglion_types::submission::{PART_BYTES, commitment};
+use ganglion_types::{Body, Digest, Item, Operation, Rao, RegistryOp, proto};
 use ganglion_watchdog::WATCHDOG;
 use tempfile::TempDir;
-use tokio::task::JoinSet;
 
 use super::UploadError;
 use super::fixture::*;

@@ -57,7 +57,10 @@ impl Retention {
     ) -> Result<Self, StoreError> {
         let created = creation_time(store, found, ganglion_base::units::now_ms())?;
         let mut prunes = config.prune_log();
-        if config.archive || config.serving.history == History::All || config.snapshot_every == 0 {
+        if config.archive
+            || config.serving.history == History::All
+            || config.values.snapshot_every == 0
+        {
             if prunes == Some(true) {
                 tracing::warn!(target: LOG, "prune_log has no effect with archive, with history_epochs = all, or without snapshots");
             }

@@ -231,9 +231,9 @@ impl Enrollment {
         let is_competition = self.manifest.hyperparameters.extensions.competition.is_some();
         if is_competition && terminal::is_interactive(&self.global) {
             let flags = summary::flags(&self.global, &self.args);
-            let competition = self.config.competition();
-            if competition.host_leader {
-                let track = competition.host_track.as_deref();
+            let values = &self.config.values;
+            if values.host_leader {
+                let track = values.host_track.as_deref();
                 let track = track.map(|name| format!(" --track {}", shell_word(name)));
                 output::note(&format!(
                     "The node hosts the leader while that is public and the subnet's code is allowed. \

@@ -113,7 +113,7 @@ pub(super) fn description(package: &PackageStatus) -> Vec<(&'static str, String)
 /// Returns whether the node hosts a competition's leader, and needs the package's runner for that.
 fn hosts_with_package(join: &Enrollment) -> bool {
     let settings = join.config.competition();
-    settings.host_leader
+    join.config.values.host_leader
         && settings.runner_command.is_empty()
         && join.manifest.hyperparameters.extensions.competition.is_some()
 }

@@ -1,11 +1,9 @@
 //! Tests of private submissions. Validator 1 has enough stake to decide trials alone.
 
 use ganglion_api::{Privacy, reads_all};
-use ganglion_consensus::ledger::{RoundScores, SubmissionStatus};
-use ganglion_types::extensions::Rules;
-use ganglion_types::marking::Sheet;
+use ganglion_consensus::ledger::SubmissionStatus;
 use ganglion_types::op::consent_hash;
-use ganglion_types::{Change, Coldkey, Parameter, Role, Uid, WeightCommit, WeightReveal, sign};
+use ganglion_types::{Role, Uid, sign};
 
 use super::*;
 

@@ -6,8 +6,7 @@ use ganglion_api::states::Outlook;
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::{Excuse, Incident, RoundEnd, Scheduler};
-use ganglion_types::extensions::Rules;
-use ganglion_types::{Epoch, ParamValue, Track, TrackId, Tracks, Uid};
+use ganglion_types::{Epoch, ParamValue, Uid};
 
 use super::*;
 
