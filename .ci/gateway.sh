@@ -30,14 +30,11 @@ need_models() {
     limited 1200 "$CHAT_PYTHON/bin/python" examples/chat/models.py --dir "$MODELS" "$@"
 }
 
-# OpenAI's schema is not in the repository. If it is at hand, the tests must use it.
+# OpenAI's schema is not in the repository. If it is at hand, the tests use it.
 need_openai_schema() {
-    if [[ -n ${GANGLION_OPENAI_SCHEMA:-} ]]; then
-        export GANGLION_TEST_SCHEMA=required
-    else
+    [[ -n ${GANGLION_OPENAI_SCHEMA:-} ]] ||
         skip "validation of the gateway's replies against OpenAI's schema" \
             "set GANGLION_OPENAI_SCHEMA to the document of https://github.com/openai/openai-openapi, as JSON"
-    fi
 }
 
 # gateway_tests SECONDS ARGUMENT...: runs pytest in tests/gateway, and keeps the logs
@@ -65,7 +62,7 @@ step_gateway() {
     # Only linted here; `gateway_slow` runs it.
     cp tests/gateway/clients/*.mjs "$client"
     run env --chdir "$client" node_modules/.bin/eslint --max-warnings 0 .
-    GANGLION_NODE_CLIENT=$client gateway_tests 1800
+    GANGLION_NODE_CLIENT=$client gateway_tests 1800 -m "not slow and not llm and not ollama"
 }
 
 # Time limits, health, relays, the audit of users' calls, tracks, and large client libraries.

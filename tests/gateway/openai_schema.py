@@ -45,7 +45,7 @@ def event_schemas():
 
 
 def validate(name, value):
-    """Does nothing without the document; conftest.py warns or fails in that case."""
+    """Does nothing without the document; test_schema.py is then skipped, which shows that."""
     if not PATH:
         return
     if name == "ResponseStreamEvent":

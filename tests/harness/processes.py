@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from . import REPOSITORY
-from .checks import WATCHDOG_SECONDS, CheckError, CommandError, RequestError, wait_for
+from .checks import WATCHDOG_SECONDS, CheckError, CommandError, RequestError, require, wait_for
 
 Word = str | Path
 Completed = subprocess.CompletedProcess[str]
@@ -26,6 +26,12 @@ def find_binary(name: str | None = None) -> Path:
             return Path(found).resolve()
     hint = "cannot find ganglion: run `cargo build --release`, or set GANGLION_BINARY"
     raise CheckError(f"{name} is not an executable" if name else hint)
+
+
+def path_in(variable: str) -> Path:
+    """Returns the path in an environment variable, which must be set."""
+    require(os.environ.get(variable), f"this needs the variable {variable}")
+    return Path(os.environ[variable]).resolve()
 
 
 def environment(**variables: Word) -> dict[str, str]:

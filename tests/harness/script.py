@@ -13,6 +13,7 @@ from .checks import CheckError, progress
 from .processes import log_tails, run
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+UNSHARE = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
 def binary_argument(usage: str | None) -> Path:
@@ -51,8 +52,7 @@ def time_limit(seconds: int) -> Iterator[None]:
 def enter_namespaces() -> None:
     """Restarts the script in new network, mount and PID namespaces, unless it was restarted."""
     if os.getpid() != 1 or sys.argv[-1] != "inside":
-        namespaces = ["--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc"]
-        os.execvp("unshare", ["unshare", *namespaces, sys.executable, *sys.argv, "inside"])
+        os.execvp("unshare", [*UNSHARE, sys.executable, *sys.argv, "inside"])
 
 
 def add_host(name: str, address: str) -> None:
