@@ -27,9 +27,9 @@ bittensor_env() {
         "$OUT"/wheels/ganglion_sdk-*.whl "$OUT"/wheels/bittensor/*.whl
 }
 
-# bittensor_tests NAME PATH...: runs the package's tests in that environment.
+# bittensor_tests NAME PATH...: runs tests in that environment.
 bittensor_tests() {
-    limited 1800 "${offline[@]}" env GANGLION_BINARY="$binary" "$OUT/python-$1/bin/pytest" -q "${@:2}"
+    noting_skips limited 1800 "${offline[@]}" env GANGLION_BINARY="$binary" "$OUT/python-$1/bin/pytest" -q "${@:2}"
 }
 
 # The launcher, the publisher and the endpoint with the official SDK, then unmodified neurons on a
@@ -45,17 +45,17 @@ step_bittensor() {
         run "$TOOLS/bin/mypy" --strict --implicit-reexport --untyped-calls-exclude bittensor \
             --python-executable "$bin/python" --cache-dir "$OUT/mypy-bittensor" "$dir"
     done
-    # The check and the tests mostly wait for epochs, so they run in parallel.
-    timeout --kill-after=30 1800 "${offline[@]}" "$bin/python" tests/bittensor/check.py "$binary" \
-        >"$OUT/bittensor-check.log" 2>&1 </dev/null &
+    # The neurons and the package's tests mostly wait for epochs, so they run in parallel.
+    timeout --kill-after=30 1800 "${offline[@]}" env GANGLION_BINARY="$binary" \
+        "$bin/pytest" -sv tests/bittensor/test_neurons.py >"$OUT/bittensor-check.log" 2>&1 </dev/null &
     background=$!
     bittensor_tests bittensor "$BITTENSOR_TESTS"
     local code=0
     wait "$background" || code=$?
     background=""
     cat "$OUT/bittensor-check.log"
-    ((code == 0)) || fail "tests/bittensor/check.py exited with $code"
-    limited 1800 "${offline[@]}" "$bin/python" tests/bittensor/clients.py "$binary" "$bin/python"
+    ((code == 0)) || fail "tests/bittensor/test_neurons.py exited with $code"
+    bittensor_tests bittensor -s -m "not extra" tests/bittensor/test_clients.py
 }
 
 # Tests the other clients, with and without the launcher. Each needs its own environment, because
@@ -73,8 +73,10 @@ step_bittensor_clients() {
     bittensor_tests bittensor-9.0 "$BITTENSOR_TESTS/test_testnet.py"
     bittensor_tests bittensor-11 "$BITTENSOR_TESTS"/test_{clients,testnet,publisher*}.py
     bittensor_tests substrate "$BITTENSOR_TESTS/test_clients.py"
-    limited 900 "${offline[@]}" "$OUT/python-substrate/bin/python" tests/bittensor/clients.py "$binary" \
-        "$OUT"/python-{bittensor-9,bittensor-11,btcli,substrate}/bin/python
+    local pythons
+    printf -v pythons %s: "$OUT"/python-{bittensor-9,bittensor-11,btcli,substrate}/bin/python
+    limited 900 "${offline[@]}" env GANGLION_BINARY="$binary" GANGLION_CLIENT_PYTHONS="${pythons%:}" \
+        "$OUT/python-substrate/bin/pytest" -sv -m "not extra" tests/bittensor/test_clients.py
 }
 
 # CPU time per answer beside Bittensor's axon and dendrite: bench/peers/README.md.

@@ -12,6 +12,8 @@ export PIP_DISABLE_PIP_VERSION_CHECK=1
 export CLIPPY_ARGS=-Dwarnings
 
 readonly OUT="$CARGO_TARGET_DIR/ci"
+# The environment of the end-to-end tests, unless a step needs further packages.
+readonly TESTS_PYTHON="$OUT/python-tests"
 # Debug builds compile our crates with clippy, so the tests run what was linted. `cargo clippy`
 # would check all dependencies a second time.
 # shellcheck disable=SC2034  # used by the steps
@@ -25,6 +27,7 @@ background=""
 lanes=()
 scratch=""
 binary=""
+environment=""
 apt_updated=""
 
 # Prints a command and runs it.
@@ -174,14 +177,13 @@ venv() {
     run python3 -m venv "$1"
 }
 
-# Sets `binary` to the one build that all steps share. A release build would make the quick tier a
-# third longer.
+# Sets `binary` to the one build that all steps share.
 need_binary() {
     [[ -z $binary ]] || return 0
     if [[ -n ${GANGLION_BINARY:-} ]]; then
         binary=$(realpath "$GANGLION_BINARY")
         [[ -x $binary ]] || fail "GANGLION_BINARY is not an executable: $GANGLION_BINARY"
-    elif [[ ${tier:-} == quick ]]; then
+    elif [[ ${profile:-} == debug ]]; then
         run cargo build --features dev --bin ganglion "${CLIPPY[@]}"
         binary=$CARGO_TARGET_DIR/debug/ganglion
     else
@@ -202,6 +204,33 @@ limited() {
     shift
     printf '+ %s\n' "$*" >&2
     timeout --kill-after=30 "$seconds" "$@" </dev/null
+}
+
+# noting_skips COMMAND...: runs a command that runs pytest, and notes each test that it skipped.
+noting_skips() {
+    local report="$OUT/$current.xml" notes what why
+    rm -f "$report"
+    PYTEST_ADDOPTS="--junitxml=$(printf %q "$report")" "$@" || return
+    notes=$(python3 .ci/skipped.py "$report") || return
+    while IFS=$'\t' read -r what why; do
+        [[ -z $what ]] || skip "$what" "$why"
+    done <<<"$notes"
+}
+
+# need_pytest [ENVIRONMENT [REQUIREMENTS]]: installs what the end-to-end tests need.
+need_pytest() {
+    local dir=${1:-$TESTS_PYTHON}
+    venv "$dir"
+    run "$dir/bin/pip" install --quiet -r "${2:-tests/requirements.txt}"
+}
+
+# end_to_end SECONDS ARGUMENT...: runs tests in tests/ with `binary`, and shows their progress.
+# A step may set `environment` to its own virtual environment, or `binary` to another executable.
+end_to_end() {
+    local dir=${environment:-$TESTS_PYTHON}
+    need_binary
+    need_pytest "$dir"
+    noting_skips limited "$1" env GANGLION_BINARY="$binary" "$dir/bin/python" -m pytest -sv -m "not extra" "${@:2}"
 }
 
 # Prints the end of each node's log in a testnet directory, and fails.

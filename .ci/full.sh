@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # variables of common.sh
-# Steps that only the full tier runs.
+# Further steps of the full tier. Those that start nodes run a release build.
 
 # The newest release, 0.7.0, which some steps run together with this build.
 readonly RELEASE=0f056c8d
@@ -36,9 +36,17 @@ step_ahead() {
 step_chains() {
     lint "${FEATURES[@]}"
     document "${FEATURES[@]}"
-    need_test_tools
     run cargo test --workspace "${FEATURES[@]}" "${CLIPPY[@]}"
     step_live "${FEATURES[@]}"
+}
+
+# Prometheus's own checker accepts the metrics. The test is ignored elsewhere, because it needs that tool.
+step_promtool() {
+    need promtool prometheus
+    local command=(cargo test --workspace --lib promtool "${CLIPPY[@]}" -- --ignored) listed
+    listed=$("${command[@]}" --list)
+    grep --quiet ': test$' <<<"$listed" || fail "no ignored test has promtool in its name"
+    run "${command[@]}"
 }
 
 # Runs the slow tests that match the arguments. Fails if a filter has stopped matching.
@@ -96,14 +104,19 @@ need_evm_binary() {
     evm_binary=$OUT/target-evm/release/ganglion
 }
 
+# on_anvil SECONDS ARGUMENT...: runs end-to-end tests with anvil, and a program with the feature `evm`.
+on_anvil() {
+    need_anvil
+    need_evm_binary
+    local binary=$evm_binary PATH="${GANGLION_ANVIL%/*}:$PATH"
+    end_to_end "$@"
+}
+
 # Real nodes pay prizes on anvil: docs/TESTING.md.
 step_prizes() {
-    need_anvil
     need_fashion
     need_release "$RELEASE" evm
-    need_evm_binary
-    limited 4800 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_DOWNLOADS="$scratch/downloads" GANGLION_RELEASE="$released" \
-        python3 tests/prizes/run.py "$evm_binary"
+    GANGLION_DOWNLOADS=$scratch/downloads GANGLION_RELEASE=$released on_anvil 4800 tests/prizes/test_prizes.py::test_prize
 }
 
 step_slow() {
@@ -221,8 +234,7 @@ step_operator() {
 
 # Each file with events passes, and fails an assertion without them.
 step_scenarios() {
-    need_binary
-    limited 4800 env GANGLION_BINARY="$binary" python3 tests/scenarios/run.py --jobs 2
+    end_to_end 4800 tests/scenarios -m "not chain" --numprocesses 2
 }
 
 # Checks deploy/ and runs it in containers.
@@ -254,7 +266,7 @@ step_exports() {
     from_conda etcd etcd
     from_conda kube-apiserver kubernetes-server=1.34
     need_binary
-    limited 1800 scripts/operators.sh "$binary" "$OUT/deploy-tools" tests/deploy/export_compose tests/deploy/export_kubernetes
+    limited 1800 scripts/operators.sh "$binary" "$OUT/deploy-tools" tests/deploy/test_export_{compose,kubernetes}
 }
 
 # The exports and the overlays `join` and `testnet` on a real Kubernetes cluster: docs/TESTING.md.
@@ -280,8 +292,7 @@ step_cluster() {
     need_binary
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
     # Debian's client needs no plugin for BuildKit.
-    limited 2400 env DEBIAN_ROOT="$OUT/deploy-tools/debian" DOCKER=/usr/bin/docker \
-        python3 tests/deploy/isolation.py python3 tests/deploy/cluster.py "$binary"
+    DEBIAN_ROOT=$OUT/deploy-tools/debian DOCKER=/usr/bin/docker end_to_end 2400 tests/deploy/test_cluster.py
 }
 
 # `service install` and the shipped unit on Debian 13, and an upgrade of a service of release 0.2.0.
@@ -291,8 +302,7 @@ step_service() {
     need_binary
     need_release aa083e49
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
-    limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" \
-        python3 tests/deploy/service.py "$binary" "$released"
+    DEBIAN_ROOT=$OUT/deploy-tools/debian GANGLION_RELEASE_AA083E49=$released end_to_end 1800 tests/deploy/test_service.py
 }
 
 # A validator's service is upgraded from release 0.3.0, gets another key, and is restored from a backup.
@@ -302,8 +312,7 @@ step_maintenance() {
     need_binary
     need_release 244c934f
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
-    limited 1200 env DEBIAN_ROOT="$OUT/deploy-tools/debian" \
-        python3 tests/deploy/maintenance.py "$binary" "$released"
+    DEBIAN_ROOT=$OUT/deploy-tools/debian GANGLION_RELEASE_244C934F=$released end_to_end 1200 tests/deploy/test_maintenance.py
 }
 
 # Services score through a real SSH server, over a link that is cut, and a standby takes over.
@@ -317,18 +326,17 @@ step_remote() {
     [[ -x /usr/bin/python3 ]] || apt_install python3
     need_binary
     run shellcheck deploy/sandbox/ssh.sh
-    limited 900 python3 tests/remote/transport.py
+    end_to_end 900 tests/remote/test_transport.py
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
-    limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" python3 tests/remote/acceptance.py "$binary"
+    DEBIAN_ROOT=$OUT/deploy-tools/debian end_to_end 1800 tests/remote/test_services.py
 }
 
 # Alerts and dashboards are right on synthetic series, and in a real Prometheus that watches failing nodes.
 step_alerts() {
     need promtool prometheus
-    limited 600 python3 tests/deploy/synthetic_series.py
-    need_binary
-    limited 900 python3 tests/deploy/live_alerts.py "$binary"
-    limited 600 python3 tests/deploy/two_subnets.py "$binary"
+    end_to_end 600 tests/deploy/test_synthetic_series.py
+    end_to_end 900 tests/deploy/test_live_alerts.py
+    end_to_end 600 tests/deploy/test_two_subnets.py
 }
 
 # Incidents on a launched subnet page the right operator, and routine pages nobody: docs/TESTING.md.
@@ -337,26 +345,23 @@ step_drill() {
     need prometheus prometheus
     need prometheus-alertmanager prometheus-alertmanager
     [[ -x /usr/bin/python3 ]] || apt_install python3
-    need_anvil
-    need_evm_binary
-    limited 6000 env PATH="${GANGLION_ANVIL%/*}:$PATH" \
-        python3 tests/deploy/drill/run.py "$evm_binary" --output "$OUT/drill"
+    on_anvil 6000 tests/deploy/drill
 }
 
-# Sets `sdk_path` to a PATH whose Python has the SDK and nothing else.
-need_sdk_wheel() {
+# with_sdk SECONDS ARGUMENT...: runs end-to-end tests, whose `python3` has the SDK's wheel.
+with_sdk() {
+    local environment="$OUT/python-sdk"
     [[ -n $wheels_built ]] || step_wheels
-    venv "$OUT/python-sdk"
-    run "$OUT/python-sdk/bin/pip" install --quiet --force-reinstall "$OUT"/wheels/ganglion_sdk-*.whl
-    sdk_path="$OUT/python-sdk/bin:$PATH"
+    venv "$environment"
+    run "$environment/bin/pip" install --quiet --force-reinstall "$OUT"/wheels/ganglion_sdk-*.whl
+    PATH="$environment/bin:$PATH" end_to_end "$@"
 }
 
 # Real processes lose and regain seats, learn their scores, upgrade, and relaunch after a halt.
 step_lifecycle() {
-    need_sdk_wheel
-    local script
-    for script in seats scores upgrade relaunch; do
-        limited 900 env PATH="$sdk_path" python3 "tests/lifecycle/$script.py" "$binary"
+    local name
+    for name in seats scores upgrade relaunch; do
+        with_sdk 900 "tests/lifecycle/test_$name.py"
     done
 }
 
@@ -364,8 +369,7 @@ step_lifecycle() {
 step_strangers() {
     need ip iproute2
     need bwrap bubblewrap
-    need_sdk_wheel
-    limited 900 env PATH="$sdk_path" python3 tests/joining/strangers.py "$binary"
+    with_sdk 900 tests/joining
 }
 
 # Ordinary users create, develop, launch and upgrade subnets: docs/TESTING.md.
@@ -376,14 +380,13 @@ step_authoring() {
     /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
     need_binary
     need_models 135m
-    limited 5400 env GANGLION_MODELS="$MODELS" python3 tests/authoring/run.py "$binary"
+    GANGLION_MODELS=$MODELS end_to_end 5400 tests/authoring/test_authoring.py
 }
 
 # The guides print what their transcripts show. Step "quickstart" checks the README and the quickstart.
 step_guides() {
     need bwrap bubblewrap
-    need_binary
-    limited 3600 python3 tests/manual/run.py "$binary" create mine compete app
+    end_to_end 3600 "tests/manual/test_pages.py::test_page["{create,mine,compete,app}"]"
 }
 
 # python_subnet PREFIX: creates and runs a subnet with PREFIX/bin/ganglion, outside the checkout and
@@ -446,7 +449,7 @@ step_arm64() {
         arm64=$(CARGO_TARGET_DIR="$OUT/target-arm64" GANGLION_PROFILE=release GANGLION_FEATURES='' \
             scripts/build-dist.sh aarch64)
     fi
-    limited 900 python3 tests/platforms/arm64.py "$binary" "$arm64"
+    GANGLION_ARM64=$arm64 end_to_end 900 tests/platforms
 }
 
 # Type-checks everything for Apple silicon. Linking would need Apple's SDK.
@@ -491,7 +494,7 @@ step_retrieval() {
     new_scratch
     [[ -n $apt_updated ]] || run apt-get update
     run env --chdir "$scratch" apt-get download wordnet-base
-    limited 3600 python3 tests/projects/retrieval.py "$binary" "$scratch"/wordnet-base_*.deb
+    GANGLION_DOWNLOADS=$scratch end_to_end 3600 tests/projects/test_retrieval.py
 }
 
 # A better program replaces the leader, and copies of it earn nothing.
@@ -515,8 +518,7 @@ need_fashion() {
 # Ordinary users take a competition with libraries and a private test set from `dev` to an upgrade.
 step_fashion() {
     need_fashion
-    need_binary
-    limited 5400 python3 tests/projects/fashion.py "$binary" "$scratch/downloads"
+    GANGLION_DOWNLOADS=$scratch/downloads end_to_end 5400 tests/projects/test_fashion.py
 }
 
 # The agent example runs with its scripted model.
@@ -531,14 +533,13 @@ step_speech() {
     need_binary
     venv "$dir"
     run "$dir/bin/pip" install --quiet -r examples/speech/requirements.txt -r sdk/python/requirements-dev.txt
-    limited 900 "$dir/bin/python" -m pytest -q sdk/python/tests/test_speech_example.py
-    limited 2700 python3 tests/projects/speech.py "$binary"
+    noting_skips limited 900 "$dir/bin/python" -m pytest -q sdk/python/tests/test_speech_example.py
+    end_to_end 2700 tests/projects/test_speech.py
 }
 
-# Runs groups of the scenarios in tests/workloads.
+# Runs a group of the scenarios in tests/workloads.
 workloads() {
-    need_binary
-    limited 3600 env GANGLION_BINARY="$binary" python3 tests/workloads/run.py "$@"
+    end_to_end 3600 tests/workloads -m "group(name='$1')"
 }
 
 step_sizes() { workloads sizes; }
@@ -570,7 +571,7 @@ step_large_models() {
             python=3.12 pip pytorch-cpu transformers
     fi
     run "$dir/bin/pip" install --quiet torch transformers ./sdk/python
-    PATH="$dir/bin:$PATH" workloads models
+    PATH="$dir/bin:$PATH" environment=$dir workloads models
 }
 
 # The `sandbox_command` for GPUs, in a real engine but without a GPU.
@@ -579,7 +580,7 @@ step_container() {
     need shellcheck shellcheck
     need_binary
     run shellcheck deploy/sandbox/gpu-container.sh
-    limited 1800 python3 tests/sandbox/container.py "$binary"
+    end_to_end 1800 tests/sandbox/test_container.py
 }
 
 # The template for GPUs on a real NVIDIA card. It is in no tier, because CI has no card.
@@ -619,15 +620,11 @@ step_upgrade() {
     need ip iproute2
     need bwrap bubblewrap
     /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
-    need_anvil
     need_release "$RELEASE" evm
-    need_evm_binary
-    limited 1800 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_RELEASE="$released" \
-        python3 tests/authoring/release.py "$evm_binary"
-    limited 2500 env PATH="${GANGLION_ANVIL%/*}:$PATH" GANGLION_RELEASE="$released" \
-        python3 tests/prizes/run.py "$evm_binary" move
+    GANGLION_RELEASE=$released on_anvil 1800 tests/authoring/test_release.py
+    GANGLION_RELEASE=$released on_anvil 2500 tests/prizes/test_prizes.py::test_move
     need_release 0f056c8d evm
-    limited 1800 env GANGLION_RELEASE="$released" python3 tests/lifecycle/rolling.py "$evm_binary"
+    GANGLION_RELEASE=$released on_anvil 1800 tests/lifecycle/test_rolling.py
 }
 
 # Runs Yuma's benchmark at its smallest size, which is enough to compare both implementations.

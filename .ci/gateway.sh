@@ -43,11 +43,10 @@ gateway_tests() {
     local seconds=$1 dir="$OUT/$current"
     shift
     need_binary
-    venv "$GATEWAY_PYTHON"
-    run "$GATEWAY_PYTHON/bin/pip" install --quiet -r tests/gateway/requirements.txt
+    need_pytest "$GATEWAY_PYTHON" tests/gateway/requirements.txt
     need_openai_schema
-    limited "$seconds" env GANGLION_BINARY="$binary" \
-        "$GATEWAY_PYTHON/bin/pytest" -q --basetemp "$dir" tests/gateway "$@" ||
+    noting_skips limited "$seconds" env GANGLION_BINARY="$binary" \
+        "$GATEWAY_PYTHON/bin/pytest" -q --durations=10 --basetemp "$dir" tests/gateway "$@" ||
         fail "the tests failed; their testnets are in $dir"
     rm -rf "$dir"
 }

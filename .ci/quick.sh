@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2119,SC2120  # shares variables and functions with the other files
-# Steps of the quick tier: static checks, and one smoke test for each feature that users see.
+# Steps that need no release build: the quick tier, and one test of each feature that users see.
 
 readonly TOOLS="$OUT/python-tools"
 
@@ -39,7 +39,7 @@ step_ruff() {
 }
 
 # Type-checks all Python source that ruff lints, except untyped tests and the files of the step "bittensor".
-# Each directory is checked as a separate program.
+# The package `tests` is checked as one program, and each other directory as a separate one.
 step_mypy() {
     venv "$TOOLS"
     run sdk/python/check.sh "$TOOLS" types
@@ -47,7 +47,7 @@ step_mypy() {
         -r examples/chat/requirements.txt ./sdk/python pillow
     local sources dir files
     sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
-        grep '\.py$' | grep -Ev '^(sdk/python|node/template|tests/(bittensor|gateway))/|/tests/|^tests/deploy/service')
+        grep '\.py$' | grep -Ev '^(sdk/python|node/template|tests/(bittensor|gateway))/|/tests/|^tests/deploy/test_service')
     for dir in $(xargs dirname <<<"$sources" | sort -u); do
         mapfile -t files < <(grep "^$dir/[^/]*$" <<<"$sources")
         run "$TOOLS/bin/mypy" --strict --config-file .ci/mypy.ini --cache-dir "$OUT/mypy" "${files[@]}"
@@ -74,18 +74,12 @@ step_docs() {
     document
 }
 
-# Makes tests that depend on an outside tool fail instead of being skipped.
+# Some of the live tests run the Python proof verifier.
 need_test_tools() {
     if ! python3 -c 'import cryptography' 2>/dev/null; then
         venv "$OUT/python"
         run "$OUT/python/bin/pip" install --quiet cryptography
         export PATH="$OUT/python/bin:$PATH"
-    fi
-    export GANGLION_TEST_PYTHON=required
-    if command -v promtool >/dev/null; then
-        export GANGLION_TEST_PROMTOOL=required
-    else
-        skip "promtool's check of the metrics" "install promtool (Debian's package prometheus)"
     fi
 }
 
@@ -98,10 +92,17 @@ timed() {
     LC_ALL=C sort --numeric-sort --reverse "$GANGLION_TEST_TIMES" | sed -n 1,20p
 }
 
-# The tests that mostly wait for real epochs and timers. Arguments are passed to cargo.
+# The tests that mostly wait for real epochs and timers, or need Python. Arguments are passed to cargo.
 step_live() {
     need_test_tools
+    export_proofs
     timed --workspace --test live "$@" -- --test-threads 8
+}
+
+# Four validators and three miners agree, miss no epoch, and pay the best model most.
+step_smoke() {
+    need_binary
+    testnet smoke deploy/testnet/honest.toml --epochs 8
 }
 
 # The example of docs/guides/embed.md certifies epochs and exits.
@@ -111,13 +112,12 @@ step_embed() {
 }
 
 step_sandbox() {
-    need_binary
     need bwrap bubblewrap
+    need cc gcc
     # An ordinary user may be unable to read the Python on root's PATH.
     [[ -x /usr/bin/python3 ]] || apt_install python3
-    limited 1800 python3 tests/sandbox/check.py "$binary"
-    need cc gcc
-    limited 1800 python3 tests/sandbox/gpu.py "$binary"
+    end_to_end 1800 tests/sandbox/test_submissions.py
+    end_to_end 1800 tests/sandbox/test_gpu.py
 }
 
 wheels_built=""
@@ -153,8 +153,9 @@ step_quickstart() {
     local user=(env --chdir "$scratch/empty" -u PYTHONPATH GANGLION_HOME="$scratch/ganglion"
         PATH="$scratch/venv/bin:$(path_without_rust)")
     limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
-    run python3 -m unittest --quiet tests.manual.test_transcript
-    limited 1800 "${user[@]}" python3 "$PWD/tests/manual/run.py" "$scratch/venv/bin/ganglion" readme quickstart
+    need_pytest
+    limited 1800 "${user[@]}" GANGLION_BINARY="$scratch/venv/bin/ganglion" "$TESTS_PYTHON/bin/python" -m pytest -sv \
+        "$PWD"/tests/manual/{test_transcript.py,"test_pages.py::test_page["{readme,quickstart}"]"}
     limited 600 "${user[@]}" ganglion create plain
     # The scenario needs more epochs, and the step "authoring" runs it.
     sed -i '/^# A scenario/,$d' "$scratch/empty/plain/testnet.toml"
@@ -173,7 +174,7 @@ sdk_tests() {
     # Without it, the tests of competitions are skipped.
     need bwrap bubblewrap
     venv "$TOOLS"
-    limited 1800 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" "$1"
+    noting_skips limited 1800 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" "$1"
 }
 
 step_sdk() { sdk_tests quick; }
@@ -181,8 +182,7 @@ step_sdk_all() { sdk_tests test; }
 
 # A client that is generated from a node's OpenAPI document can call that node.
 step_openapi() {
-    need_binary
-    venv "$OUT/python-openapi"
-    run "$OUT/python-openapi/bin/pip" install --quiet -r tests/openapi/requirements.txt
-    limited 900 "$OUT/python-openapi/bin/python" tests/openapi/check.py "$binary"
+    local environment="$OUT/python-openapi"
+    need_pytest "$environment" tests/openapi/requirements.txt
+    end_to_end 900 tests/openapi
 }

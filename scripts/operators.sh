@@ -6,8 +6,8 @@
 # Usage: scripts/operators.sh [PATH OF ganglion] [FOLDER FOR TOOLS] [CHECK...]
 #
 # A CHECK is a program that needs an engine (default: compose and unit). stranger measures the time
-# from keys to the first certified epoch, five times. tests/deploy/export_compose and tests/deploy/export_kubernetes
-# check the exports of `ganglion create`; they take several minutes, and need debootstrap.
+# from keys to the first certified epoch, five times. tests/deploy/test_export_compose and
+# tests/deploy/test_export_kubernetes check the exports of `ganglion create`; they take several minutes, and need debootstrap.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
@@ -56,19 +56,18 @@ start_engine() {
 
 if [[ ${checks[0]} == tests/* ]]; then
     [[ -x $tools/bin/pip ]] || python3 -m venv "$tools"
-    "$tools/bin/pip" install --quiet pyyaml==6.0.3
+    "$tools/bin/pip" install --quiet -r tests/requirements.txt
 else
     scripts/check-deploy.sh "$tools"
-    "$tools/bin/python3" tests/deploy/defaults.py "$ganglion"
-    "$tools/bin/python3" tests/deploy/entrypoint.py "$ganglion"
+    GANGLION_BINARY=$ganglion "$tools/bin/python3" -m pytest -sv tests/deploy/test_{defaults,entrypoint}.py
 fi
 start_engine
 "$here/images.sh" "$ganglion"
 for check in "${checks[@]}"; do
     if [[ $check == tests/* ]]; then
         "$here/debian.sh" "$tools/debian"
+        DEBIAN_ROOT=$tools/debian GANGLION_BINARY=$ganglion "$tools/bin/python3" -m pytest -sv "$check.py"
     else
-        check=$here/$check
+        DEBIAN_ROOT=$tools/debian "$tools/bin/python3" "$here/$check.py" "$ganglion"
     fi
-    DEBIAN_ROOT=$tools/debian "$tools/bin/python3" "$check.py" "$ganglion"
 done

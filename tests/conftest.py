@@ -37,7 +37,7 @@ class OwnProcess(pytest.Item):
         if self.get_closest_marker("namespaces"):
             words = [*script.UNSHARE, *words]
         test = f"{self.path}::{self.nodeid.partition('::')[2]}"
-        flags = ["--inside", "--quiet", "--capture=no", "--durations-min=inf", "--no-header"]
+        flags = ["--inside", "--quiet", "--capture=no", "--no-header"]
         env = os.environ | {"PYTEST_ADDOPTS": ""}
         process = subprocess.Popen([*words, sys.executable, "-m", "pytest", *flags, test], env=env)
         try:

@@ -184,7 +184,7 @@ class Person:
 
 
 class World:
-    """A private network. Its script must run in namespaces of its own."""
+    """A private network. Its test must run in namespaces of its own."""
 
     def __init__(self, root: Path, binary: Path) -> None:
         self.root = root

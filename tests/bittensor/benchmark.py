@@ -1,4 +1,4 @@
-"""Measures the endpoint's share of the SDK's `metagraph()`. `clients.py --benchmark` runs this.
+"""Measures the endpoint's share of the SDK's `metagraph()`. test_clients.py runs this.
 
 The endpoint's time is that of the same requests on a bare WebSocket, so it includes the transport.
 """

@@ -12,8 +12,7 @@ from typing import Any
 
 from tests.harness import REPOSITORY
 from tests.harness.checks import CheckError, CommandError, until
-from tests.harness.processes import attempt, run
-from tests.harness.script import interrupt_on_signals
+from tests.harness.processes import attempt, path_in, run
 
 SUDOERS = "Defaults !fqdn\n%sudo ALL=(ALL) NOPASSWD: ALL\n"
 
@@ -92,13 +91,17 @@ class Machine:
         self.sh("kill $(cat pid); tail --pid $(cat pid) -f /dev/null", user)
 
 
+def shipped(binary: Path) -> Path:
+    """Returns the release's tarball in $GANGLION_TARBALL, or else the executable."""
+    return Path(os.environ.get("GANGLION_TARBALL") or binary).resolve()
+
+
 @contextmanager
 def booted(shares_network: bool = False) -> Iterator[Machine]:
     """Boots a copy of $DEBIAN_ROOT, and prints the nodes' logs after a failed check."""
-    interrupt_on_signals()
     with tempfile.TemporaryDirectory(prefix="ganglion-service-") as work:
         machine = Machine(Path(work) / "machine", shares_network)
-        run("cp", "-a", os.environ["DEBIAN_ROOT"], machine.root)
+        run("cp", "-a", path_in("DEBIAN_ROOT"), machine.root)
         (machine.root / "etc/sudoers.d/test").write_text(SUDOERS)
         try:
             machine.boot()

@@ -1,6 +1,6 @@
 """Helpers for the end-to-end tests and benchmarks. They need no installed package.
 
-A script puts the repository's root on `sys.path`, and then imports from `tests.harness`.
+A program outside pytest puts the repository's root on `sys.path` before it imports from here.
 """
 
 from pathlib import Path

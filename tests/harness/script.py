@@ -1,9 +1,7 @@
-"""The arguments, signals, namespaces and temporary directory of a test script."""
+"""The signals, namespaces and temporary directory of a test or benchmark."""
 
-import os
 import shutil
 import signal
-import sys
 import tempfile
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
@@ -14,13 +12,6 @@ from .processes import log_tails, run
 
 STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 UNSHARE = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
-
-
-def binary_argument(usage: str | None) -> Path:
-    """Returns the path in the script's first argument, or exits with `usage`."""
-    if len(sys.argv) < 2 or sys.argv[1].startswith("-"):
-        sys.exit(usage)
-    return Path(sys.argv[1]).resolve()
 
 
 def interrupt_on_signals() -> None:
@@ -47,12 +38,6 @@ def time_limit(seconds: int) -> Iterator[None]:
         yield
     finally:
         signal.alarm(0)
-
-
-def enter_namespaces() -> None:
-    """Restarts the script in new network, mount and PID namespaces, unless it was restarted."""
-    if os.getpid() != 1 or sys.argv[-1] != "inside":
-        os.execvp("unshare", [*UNSHARE, sys.executable, *sys.argv, "inside"])
 
 
 def add_host(name: str, address: str) -> None:

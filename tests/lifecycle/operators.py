@@ -1,14 +1,12 @@
 """An operator's home and node."""
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 from tests.harness.api import free_port
 from tests.harness.node import LocalNode
 from tests.harness.processes import Cli, Word, environment
-from tests.harness.script import workspace
 
 UNIT = 10**9
 
@@ -66,11 +64,9 @@ class Operator(Cli):
         return {name: self.get(path)["total_rao"] for name, path in paths.items()}
 
 
-@contextmanager
-def homes(binary: Path, *names: str) -> Iterator[tuple[Path, dict[str, Operator]]]:
-    """Yields a temporary directory and its operators, and stops their nodes afterwards."""
-    with workspace() as (root, stack):
-        operators = {name: Operator(binary, root, name) for name in names}
-        for operator in operators.values():
-            stack.callback(operator.stop)
-        yield root, operators
+def homes(binary: Path, root: Path, stack: ExitStack, *names: str) -> dict[str, Operator]:
+    """Returns operators by name, whose nodes stop when `stack` closes."""
+    operators = {name: Operator(binary, root, name) for name in names}
+    for operator in operators.values():
+        stack.callback(operator.stop)
+    return operators

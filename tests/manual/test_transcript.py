@@ -1,6 +1,4 @@
-"""Shows that a wrong transcript fails: python3 -m unittest tests.manual.test_transcript"""
-
-import unittest
+"""Shows that a wrong transcript fails."""
 
 from tests.manual.transcript import Command, File, first_missing, parse
 
@@ -21,32 +19,34 @@ SHOWN = [
 ]
 
 
-class Comparison(unittest.TestCase):
-    def test_times_addresses_and_padding_may_differ(self) -> None:
-        self.assertIsNone(first_missing(SHOWN, PRINTED))
-
-    def test_a_wrong_figure_fails(self) -> None:
-        for right, wrong in (("0.763", "0.764"), ("13 %", "14 %"), ("uid 8", "uid 9")):
-            shown = [line.replace(right, wrong) for line in SHOWN]
-            self.assertIn(wrong, first_missing(shown, PRINTED) or "")
-
-    def test_lines_in_another_order_fail(self) -> None:
-        self.assertIsNotNone(first_missing(SHOWN[::-1], PRINTED))
-
-    def test_live_figures_may_differ_but_not_their_words(self) -> None:
-        self.assertIsNone(first_missing(["weak 0.5 1 ms 2 %"], PRINTED, mask_numbers=True))
-        self.assertIsNotNone(first_missing(["meek 0.5 1 ms 2 %"], PRINTED, mask_numbers=True))
-
-    def test_dots_stand_for_the_rest_of_a_line(self) -> None:
-        self.assertIsNone(first_missing(["Installing ..."], PRINTED))
-        self.assertIsNotNone(first_missing(["Installing"], PRINTED))
+def test_times_addresses_and_padding_may_differ() -> None:
+    assert first_missing(SHOWN, PRINTED) is None
 
 
-class Parsing(unittest.TestCase):
-    def test_files_and_commands_come_in_the_order_of_the_page(self) -> None:
-        page = (
-            "Save this as `a.py`:\n\n```python\nprint(1)\n```\n\n"
-            "1. Run it:\n\n   ```console\n   $ python3 \\\n   a.py\n   1\n   $ cd ..\n   ```\n"
-        )
-        steps = [File("a.py", "print(1)\n"), Command("python3     a.py", ["1"]), Command("cd ..")]
-        self.assertEqual(parse(page), steps)
+def test_a_wrong_figure_fails() -> None:
+    for right, wrong in (("0.763", "0.764"), ("13 %", "14 %"), ("uid 8", "uid 9")):
+        shown = [line.replace(right, wrong) for line in SHOWN]
+        assert wrong in (first_missing(shown, PRINTED) or "")
+
+
+def test_lines_in_another_order_fail() -> None:
+    assert first_missing(SHOWN[::-1], PRINTED) is not None
+
+
+def test_live_figures_may_differ_but_not_their_words() -> None:
+    assert first_missing(["weak 0.5 1 ms 2 %"], PRINTED, mask_numbers=True) is None
+    assert first_missing(["meek 0.5 1 ms 2 %"], PRINTED, mask_numbers=True) is not None
+
+
+def test_dots_stand_for_the_rest_of_a_line() -> None:
+    assert first_missing(["Installing ..."], PRINTED) is None
+    assert first_missing(["Installing"], PRINTED) is not None
+
+
+def test_files_and_commands_come_in_the_order_of_the_page() -> None:
+    page = (
+        "Save this as `a.py`:\n\n```python\nprint(1)\n```\n\n"
+        "1. Run it:\n\n   ```console\n   $ python3 \\\n   a.py\n   1\n   $ cd ..\n   ```\n"
+    )
+    steps = [File("a.py", "print(1)\n"), Command("python3     a.py", ["1"]), Command("cd ..")]
+    assert parse(page) == steps

@@ -1,11 +1,11 @@
 """A prize for the image classifiers of examples/fashion."""
 
-import os
 import shutil
 from pathlib import Path
 
 from tests.authoring.people import eventually, figure
-from tests.harness.checks import expect, expect_equal, require
+from tests.harness.checks import expect, expect_equal
+from tests.harness.processes import path_in
 from tests.prizes.accidents import refuses
 from tests.prizes.subnet import DEPOSIT, Neighbour, Subnet, await_reports, says, subnet_in
 from tests.projects.fashion import TRIAL_SECONDS, give, prepare, private
@@ -14,8 +14,7 @@ SLICE = 20
 
 
 def launch(net: Subnet, *, has_back_pay: bool) -> None:
-    source, root = os.environ.get("GANGLION_DOWNLOADS", ""), net.world.root
-    require(source, "this needs GANGLION_DOWNLOADS")
+    source, root = path_in("GANGLION_DOWNLOADS"), net.world.root
     downloads = Path(shutil.copytree(source, root / "downloads"))
     (root / "pip.conf").write_text(f"[global]\nno-index = true\nfind-links = {downloads}\n")
     for one in net.founders:

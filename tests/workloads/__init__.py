@@ -1,1 +1,1 @@
-"""Acceptance scenarios that run real nodes with synthetic workers. Start them with run.py."""
+"""Acceptance scenarios that run real nodes with synthetic workers."""

@@ -1,20 +1,33 @@
 """Plays incidents on a monitored subnet, and waits for as long as a page is possible."""
 
+import os
+import shutil
+import tempfile
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import nullcontext
+from contextlib import ExitStack, contextmanager, nullcontext
+from pathlib import Path
 
 from tests.authoring.people import WAIT_SECONDS
+from tests.deploy.drill.inbox import Inbox
 from tests.deploy.drill.incidents import Incident
 from tests.deploy.drill.monitoring import Monitoring
-from tests.deploy.drill.subnet import EPOCH_SECONDS
+from tests.deploy.drill.subnet import EPOCH_SECONDS, Subnet
 from tests.deploy.drill.verdict import Outcome, resolved_early, unnamed
+from tests.harness import REPOSITORY
+from tests.harness.api import in_thread
 from tests.harness.checks import progress, wait_for
+from tests.harness.processes import run
 
 # How much longer than the rules promise a notification may take, on a busy machine.
 GRACE_SECONDS = 120
 # Alertmanager keeps a resolved group for up to this long, which the drill cannot shorten.
 GROUP_CLEANUP_SECONDS = 30
+# Every run but `routine` divides the durations of the shipped files by this. The shortest range
+# in a paging rule, two minutes, then still spans an epoch.
+FACTOR = 12
+# Keeps each run's notifications, table and logs.
+OUTPUT = Path(os.environ.get("CARGO_TARGET_DIR", REPOSITORY / "target")).resolve() / "ci/drill"
 
 
 def comes_true(probe: Callable[[], object], seconds: float = GRACE_SECONDS) -> bool:
@@ -131,3 +144,29 @@ class Exercise:
         time.sleep(self.monitoring.slowest_page_seconds())
         problems = [*self.monitoring.broken_rules(), *self.await_quiet(began)]
         yield self.outcome(Incident("afterwards", lambda _: nullcontext()), began, problems)
+
+
+@contextmanager
+def prepared(binary: Path, output: Path, factor: int) -> Iterator[Exercise]:
+    """Creates the machines and the project. Only what is written to `output` outlives them."""
+    for old in ("logs", "machines"):
+        shutil.rmtree(output / old, ignore_errors=True)
+    (output / "repair").unlink(missing_ok=True)
+    (output / "logs").mkdir(parents=True)
+
+    with ExitStack() as stack:
+        root = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="ganglion-")))
+        # On a disk that other programs keep busy, alerts about slow writes would be right.
+        run("mount", "-t", "tmpfs", "none", root)
+        stack.callback(run, "umount", "--lazy", root)
+        (root / "logs").mkdir()
+        run("mount", "--bind", output / "logs", root / "logs")
+
+        subnet = Subnet(root, binary)
+        stack.callback(subnet.stop)
+        inbox = stack.enter_context(in_thread(Inbox(output / "notifications.txt")))
+        monitoring = Monitoring(subnet, inbox, factor)
+        stack.callback(monitoring.stop)
+
+        subnet.create()
+        yield Exercise(monitoring)

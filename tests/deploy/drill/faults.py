@@ -173,9 +173,8 @@ def start_anchoring(subnet: Subnet, validator: Operator) -> Process:
     funded_key = json.loads(accounts.read_text())["private_keys"][0]
     validator.write(key_file, funded_key.removeprefix("0x"))
 
-    validator.program = subnet.anchor_binary
     flags = ["--rpc", f"http://127.0.0.1:{ANVIL_PORT}", "--chain-id", "31337"]
-    deploy = [*validator.shell(), validator.program, "anchor", "deploy", *flags]
+    deploy = [*validator.shell(), "ganglion", "anchor", "deploy", *flags]
     printed = run(*deploy, "--key-file", key_file)
     settings = dict(re.findall(r'^\s*(anchor\w*) = "(.*)"$', printed, re.M))
     # No other validator anchors, so this one need not wait for its turn.

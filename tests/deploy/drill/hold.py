@@ -1,14 +1,22 @@
-"""Holds an incident open, so that a person can repair it from the text of its page."""
+"""Holds an incident open, so that a person can repair it from the text of its page.
 
+Usage: python3 -m tests.deploy.drill.hold INCIDENT
+It needs what test_drill.py needs. The executable is $GANGLION_BINARY, or the release build.
+"""
+
+import os
 import shlex
+import sys
 import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
-from tests.deploy.drill.exercise import Exercise
-from tests.deploy.drill.incidents import Incident
+from tests.deploy.drill.exercise import FACTOR, OUTPUT, Exercise, prepared
+from tests.deploy.drill.incidents import INCIDENTS, ROUTINE, Incident
 from tests.deploy.drill.operators import STARTING, Operator
 from tests.harness.checks import require
+from tests.harness.processes import find_binary
+from tests.harness.script import UNSHARE, interrupt_on_signals
 
 INSTRUCTIONS = """
 Each script in {output}/machines opens a shell on that machine as its operator, or runs a command:
@@ -77,3 +85,22 @@ def is_repaired(exercise: Exercise, incident: Incident, began: float, epoch: int
     with suppress(*STARTING):
         return exercise.subnet.works_after(epoch)
     return False
+
+
+def main() -> None:
+    names = [name for name, incident in INCIDENTS.items() if incident not in ROUTINE]
+    match sys.argv[1:]:
+        case [name] if name in names:
+            # `unshare` keeps this process's id, by which a person's shell finds the namespaces.
+            again = [sys.executable, "-m", "tests.deploy.drill.hold", name, str(os.getpid())]
+            os.execvp("unshare", [*UNSHARE, *again])
+        case [name, outer_pid] if os.getpid() == 1 and name in names and outer_pid.isdigit():
+            interrupt_on_signals()
+            with prepared(find_binary(), OUTPUT / "held", FACTOR) as exercise:
+                hold(exercise, INCIDENTS[name], OUTPUT / "held", outer_pid)
+        case _:
+            sys.exit(f"{__doc__}Incidents: {', '.join(names)}")
+
+
+if __name__ == "__main__":
+    main()

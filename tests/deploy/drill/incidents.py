@@ -145,3 +145,4 @@ ROUTINE = (
 )
 
 RUNS = {"nodes": NODES, "workers": WORKERS, "settings": SETTINGS, "routine": ROUTINE}
+INCIDENTS = {incident.name: incident for incidents in RUNS.values() for incident in incidents}

@@ -30,7 +30,6 @@ class Operator(Person):
         listen = f"/ip4/{self.address}/tcp/7800"
         self.addresses = ["--listen", listen, "--metrics", self.metrics_address]
         self.reference = SHARED / f"reference-{self.uid}"
-        self.program: Word = "ganglion"
         self.processes: dict[str, Process] = {}
 
         # The log is not on the operator's disk, so that it also records how that disk fails.
@@ -60,7 +59,7 @@ class Operator(Person):
 
     def start(self, *words: str) -> None:
         """Starts the node with `ganglion run`, or with a command that also sets it up."""
-        self.spawn("node", self.program, *(words or ["run"]), *self.addresses)
+        self.spawn("node", "ganglion", *(words or ["run"]), *self.addresses)
         self.wait_for("to listen", lambda: self.status()["listen"])
 
     def stop(self, name: str = "node") -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 from tests.authoring.people import SHARED, WAIT_SECONDS, World
 from tests.deploy.drill.operators import FAULTS, FILES, STARTING, Operator
 from tests.harness.checks import wait_for
-from tests.harness.processes import Word, run, stop
+from tests.harness.processes import run, stop
 
 EPOCH_SECONDS = 6
 VALIDATORS = ("validator-1", "validator-2", "validator-3", "validator-4")
@@ -28,14 +28,11 @@ SCORER_WITH_REFERENCE = f"""\
 
 
 class Subnet:
-    """Four founders, two miners and a standby. Its script must run in namespaces of its own."""
+    """Four founders, two miners and a standby. It must run in namespaces of its own."""
 
-    def __init__(self, root: Path, binary: Path, anchor_binary: Path | None) -> None:
+    def __init__(self, root: Path, binary: Path) -> None:
         self.root = root
         World(root, binary)
-        self.anchor_binary: Word = "ganglion"
-        if anchor_binary:
-            self.anchor_binary = shutil.copy(anchor_binary, root / "bin/ganglion-evm")
 
         FAULTS.mkdir()
         shutil.copy(FILES / "node-service", root / "bin")

@@ -1,0 +1,1 @@
+"""Founders and authors at their own machines."""

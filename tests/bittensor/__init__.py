@@ -1,0 +1,1 @@
+"""Bittensor's own code against a testnet."""

@@ -1,0 +1,1 @@
+"""The files in deploy/, and installed services."""

@@ -1,0 +1,1 @@
+"""Incidents on a launched subnet, and the pages that they cause."""

@@ -1,0 +1,1 @@
+"""Seats, upgrades and relaunches of real nodes."""

@@ -1,0 +1,1 @@
+"""Prizes on a chain."""
