@@ -12,6 +12,8 @@ import zipfile
 
 import pytest
 
+from projects import require_bubblewrap
+
 # Fails the program if it can open the test's hotkey.
 GUARD = """
 import os
@@ -137,8 +139,8 @@ def test_neither_a_worker_nor_a_build_script_opens_the_hotkey(run, tmp_path):
 def test_a_runner_does_not_get_a_key_by_naming_it(run, tmp_path):
     require_landlock(run)
     run("create", "c", "--competition")
-    if not run("package", "check", "c", fails=None):
-        pytest.skip("the sandbox does not work here")
+    require_bubblewrap()
+    run("package", "check", "c")
     key, settings = tmp_path / "home/keys/hotkeys/default.json", tmp_path / "c/ganglion.toml"
     settings.write_text(settings.read_text().replace('runner.py"', f'runner.py {key}"'))
     prepend(tmp_path / "c/runner.py", "import os, sys\nassert not os.path.exists(sys.argv.pop())\n")
@@ -149,8 +151,8 @@ def test_a_runner_does_not_get_a_key_by_naming_it(run, tmp_path):
 
 def test_a_new_project_with_episodes_needs_no_libraries(run, tmp_path):
     run("create", "c", "--competition")
-    if not run("package", "check", "c", fails=None):
-        pytest.skip("the sandbox does not work here")
+    require_bubblewrap()
+    run("package", "check", "c")
     run("create", "game", "--episodes")
     run("package", "check", "game")
     file = tmp_path / "game/testnet.toml"
