@@ -45,12 +45,14 @@ step_mypy() {
     run sdk/python/check.sh "$TOOLS" types
     run "$TOOLS/bin/pip" install --quiet -r examples/retrieval/requirements-train.txt \
         -r examples/chat/requirements.txt ./sdk/python pillow
-    local sources dir files
+    local sources dir files mypy=("$TOOLS/bin/mypy" --strict --config-file .ci/mypy.ini --cache-dir "$OUT/mypy")
     sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
         grep '\.py$' | grep -Ev '^(sdk/python|node/template|tests/(bittensor|gateway))/|/tests/|^tests/deploy/test_service')
-    for dir in $(xargs dirname <<<"$sources" | sort -u); do
+    mapfile -t files < <(grep ^tests/ <<<"$sources")
+    run "${mypy[@]}" "${files[@]}"
+    for dir in $(grep -v ^tests/ <<<"$sources" | xargs dirname | sort -u); do
         mapfile -t files < <(grep "^$dir/[^/]*$" <<<"$sources")
-        run "$TOOLS/bin/mypy" --strict --config-file .ci/mypy.ini --cache-dir "$OUT/mypy" "${files[@]}"
+        run "${mypy[@]}" "${files[@]}"
     done
 }
 

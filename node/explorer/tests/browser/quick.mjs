@@ -1,4 +1,4 @@
-// The browser tests of the quick tier: every view, the front page, proofs, and text from others.
+// The tests of the step `explorer`: every view, the front page, proofs, and text from others.
 // See all.mjs for the variables.
 
 import "./views.test.mjs";
