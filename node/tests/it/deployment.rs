@@ -4,7 +4,7 @@
 use crate::support::process::Node;
 use crate::support::run::Ganglion;
 
-/// `tests/deploy/defaults.py` runs the unit with this restriction, which needs root.
+/// `tests/deploy/test_defaults.py` runs the unit with this restriction, which needs root.
 #[test]
 fn systemd_unit_allows_required_address_families() {
     let unit = include_str!("../../../deploy/systemd/ganglion@.service");

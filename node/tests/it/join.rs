@@ -1,4 +1,4 @@
-//! `ganglion subnet invite` and `ganglion join`. `tests/joining/strangers.py` has the long runs.
+//! `ganglion subnet invite` and `ganglion join`. `tests/joining/test_strangers.py` has the long runs.
 
 use std::fs;
 

@@ -1,4 +1,4 @@
-//! `subnet relaunch`, `verify-successor` and `switch` on stopped nodes. `tests/lifecycle/relaunch.py`
+//! `subnet relaunch`, `verify-successor` and `switch` on stopped nodes. `tests/lifecycle/test_relaunch.py`
 //! covers running ones.
 
 use std::fs;

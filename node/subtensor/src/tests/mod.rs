@@ -1,4 +1,4 @@
-//! Tests against a scripted node. `tests/bittensor/clients.py` tests real clients on a real one.
+//! Tests against a scripted node. `tests/bittensor/test_clients.py` tests real clients on a real one.
 
 mod reads;
 mod transport;
