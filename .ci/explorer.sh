@@ -35,10 +35,8 @@ browser_tests() {
     [[ -n ${CHROMIUM:-} ]] || need chromium chromium
     export_proofs
     [[ -e $GANGLION_TEST_PROOFS/index.json && -e $GANGLION_TEST_PROOFS/leader/index.json &&
-        -e $GANGLION_TEST_PROOFS/backward/index.json && -e $GANGLION_TEST_PROOFS/tracks/index.json ]] || {
-        need_test_tools
-        run cargo test --workspace "${CLIPPY[@]}" --test it --test live both_verifiers_take_good_files
-    }
+        -e $GANGLION_TEST_PROOFS/backward/index.json && -e $GANGLION_TEST_PROOFS/tracks/index.json ]] ||
+        run cargo test --workspace "${CLIPPY[@]}" --test it the_verifier_takes_good_files
     limited 1800 env GANGLION="$binary" npm --prefix "$EXPLORER" run "$1"
 }
 

@@ -40,15 +40,6 @@ step_chains() {
     step_live "${FEATURES[@]}"
 }
 
-# Prometheus's own checker accepts the metrics. The test is ignored elsewhere, because it needs that tool.
-step_promtool() {
-    need promtool prometheus
-    local command=(cargo test --workspace --lib promtool "${CLIPPY[@]}" -- --ignored) listed
-    listed=$("${command[@]}" --list)
-    grep --quiet ': test$' <<<"$listed" || fail "no ignored test has promtool in its name"
-    run "${command[@]}"
-}
-
 # Runs the slow tests that match the arguments. Fails if a filter has stopped matching.
 slow() {
     local command=(cargo test --workspace --test slow "${FEATURES[@]}" "${CLIPPY[@]}") listed count
@@ -125,7 +116,7 @@ step_slow() {
     for module in "${CHAIN_TESTS[@]}"; do
         skip+=(--skip "$module")
     done
-    GANGLION_TEST_MOUNT=required slow "${skip[@]}"
+    slow "${skip[@]}"
     GANGLION_TEST_SEEDS=400 run cargo test --workspace --lib "${FEATURES[@]}" "${CLIPPY[@]}" -- \
         outbox::tests::every_epoch outbox::tests::committee markers::tests::a_copier comparison::tests
 }

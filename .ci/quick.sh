@@ -76,13 +76,14 @@ step_docs() {
     document
 }
 
-# Some of the live tests run the Python proof verifier.
-need_test_tools() {
+# The tests that compare the Python verifier with the Rust one.
+step_verifiers() {
     if ! python3 -c 'import cryptography' 2>/dev/null; then
         venv "$OUT/python"
         run "$OUT/python/bin/pip" install --quiet cryptography
         export PATH="$OUT/python/bin:$PATH"
     fi
+    run cargo test --workspace --test it "${CLIPPY[@]}" -- --ignored both_verifiers python_verifier
 }
 
 # timed ARGUMENT...: runs `cargo test`, and lists the slowest tests. $OUT/STEP.times has all.
@@ -96,8 +97,7 @@ timed() {
 
 # The tests that mostly wait for real epochs and timers, or need Python. Arguments are passed to cargo.
 step_live() {
-    need_test_tools
-    export_proofs
+    need promtool prometheus
     timed --workspace --test live "$@" -- --test-threads 8
 }
 

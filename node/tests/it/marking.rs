@@ -17,7 +17,7 @@ use serde_json::Value;
 
 use crate::support::run::Ganglion;
 use crate::support::world::{World, chain, hot, hotkey};
-use crate::verifiers::python_verdicts;
+use crate::verifiers::{Verifiers, python_verdicts};
 
 const TASKS: usize = 8;
 const MINERS: [u8; 3] = [4, 5, 6];
@@ -251,6 +251,16 @@ fn a_past_epoch_shows_the_weights_that_its_sheets_gave() {
 
 #[test]
 fn a_proof_covers_the_factor_for_both_verifiers() {
+    check_proven_factor(Verifiers::Rust);
+}
+
+#[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
+fn both_verifiers_accept_a_proven_factor() {
+    check_proven_factor(Verifiers::Both);
+}
+
+fn check_proven_factor(verifiers: Verifiers) {
     let subnet = Subnet::after(12, true);
     let proof = crate::proof::proof(&subnet.world, 0, 12, FABRICATOR);
     let genesis = State::genesis(subnet.world.manifest.clone()).unwrap().head();
@@ -263,7 +273,8 @@ fn a_proof_covers_the_factor_for_both_verifiers() {
     assert_eq!(proven["row"]["marking"], serde_json::json!(subnet.detail(12).rows[0].marking));
     assert_eq!(proven["row"]["marking"]["factor"], 0);
     assert_shows(&ganglion.ok(&verify), &["gives factor 0"]);
-    if let Some(verdicts) = python_verdicts(dir.path(), ["--checkpoint", &checkpoint]) {
+    if verifiers == Verifiers::Both {
+        let verdicts = python_verdicts(dir.path(), ["--checkpoint", &checkpoint]);
         assert_eq!(verdicts, [("proof".to_owned(), None)].into());
     }
 }

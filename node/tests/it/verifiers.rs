@@ -1,7 +1,6 @@
 //! Compares the Python verifier with the Rust one, including genesis derived from a manifest.
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
@@ -15,32 +14,25 @@ use crate::proof::{LAST, proof, subnet_with_history};
 use crate::support::run::Ganglion;
 use crate::support::world::{World, coldkey};
 
-/// Returns the path of a Python example, or `None` if its dependencies are missing.
-fn example(name: &str) -> Option<PathBuf> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-    let python = |args: &[&str]| Command::new("python3").args(args).output();
-    let ready = python(&["-c", "import cryptography"]);
-    if !ready.is_ok_and(|output| output.status.success()) {
-        let required = std::env::var_os("GANGLION_TEST_PYTHON").is_some();
-        assert!(!required, "GANGLION_TEST_PYTHON is set, and python3 has no cryptography");
-        // Write directly to standard error, to bypass the test harness's output capture.
-        let _ = writeln!(
-            std::io::stderr(),
-            "SKIPPED: examples/python/verify.py, for python3 has no package cryptography"
-        );
-        return None;
-    }
-    Some(root.join("examples/python").join(name))
+fn example(name: &str) -> PathBuf {
+    crate::repository::root().join("examples/python").join(name)
+}
+
+/// The verifiers that a test asks. The README's test command needs no Python.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Verifiers {
+    Rust,
+    Both,
 }
 
 /// Runs the Python verifier on each file in `dir` with the given trust flags. Returns each file's
-/// error code, or `None` if the verifier cannot run.
+/// error code.
 pub(crate) fn python_verdicts(
     dir: &Path,
     trust_flags: [&str; 2],
-) -> Option<BTreeMap<String, Option<String>>> {
+) -> BTreeMap<String, Option<String>> {
     let output = Command::new("python3")
-        .arg(example("verify.py")?)
+        .arg(example("verify.py"))
         .arg("--json")
         .args(trust_flags)
         .args(std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path()))
@@ -56,13 +48,14 @@ pub(crate) fn python_verdicts(
     let verdicts: BTreeMap<_, _> = verdicts.collect();
     let error = String::from_utf8_lossy(&output.stderr);
     assert_eq!(error, "", "the verifier prints only verdicts");
-    Some(verdicts)
+    verdicts
 }
 
 /// The Python and Rust verifiers derive the same genesis cut from a manifest.
 #[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
 fn both_verifiers_derive_one_genesis_from_a_manifest() {
-    let Some(derive) = example("genesis.py") else { return };
+    let derive = example("genesis.py");
     let ganglion = Ganglion::new();
     let changes: [fn(&mut Manifest); 9] = [
         |_| (),
@@ -122,6 +115,7 @@ fn both_verifiers_derive_one_genesis_from_a_manifest() {
 }
 
 #[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
 fn both_verifiers_accept_proof_only_for_its_own_genesis() {
     let world = subnet_with_history();
     let ganglion = Ganglion::new();
@@ -139,18 +133,16 @@ fn both_verifiers_accept_proof_only_for_its_own_genesis() {
     };
     assert_eq!((first(&own), first(&other)), (None, Some("checkpoint".into())));
     for manifest in [&own, &other] {
-        let Some(second) = python_verdicts(&ganglion.path("proofs"), ["--genesis", manifest])
-        else {
-            return;
-        };
+        let second = python_verdicts(&ganglion.path("proofs"), ["--genesis", manifest]);
         assert_eq!(second["proof.json"], first(manifest));
     }
 }
 
 /// The manifest file leaves every field of `[marking]` at its default, which depends on the batch size.
 #[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
 fn python_verifier_applies_marking_defaults() {
-    let Some(verify) = example("verify.py") else { return };
+    let verify = example("verify.py");
     let ganglion = Ganglion::new();
     for batch_size in [10, 68] {
         let world = World::changed(&[30, 30, 30], 2, |manifest| {
@@ -179,6 +171,7 @@ fn python_verifier_applies_marking_defaults() {
 }
 
 #[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
 fn both_verifiers_show_the_same_standings() {
     let (world, ganglion) = (crate::leaderboard::challenged(), Ganglion::new());
     let miner = crate::support::world::hotkey(3).to_string();
@@ -190,7 +183,7 @@ fn both_verifiers_show_the_same_standings() {
         text.contains("leader      uid 2, for 3 epochs\nchallenger  uid 3, lead +25"),
         "{text}"
     );
-    let Some(verify) = example("verify.py") else { return };
+    let verify = example("verify.py");
     let second = |more: &[&str]| {
         let mut command = Command::new("python3");
         let output = command.arg(&verify).args([&file, "--genesis", &manifest]).args(more).output();
@@ -205,8 +198,9 @@ fn both_verifiers_show_the_same_standings() {
 }
 
 #[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
 fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
-    let Some(derive) = example("genesis.py") else { return };
+    let derive = example("genesis.py");
     let ganglion = Ganglion::new();
     let mut plain = crate::support::world::manifest(&[50, 50], 1, Hyperparameters::default());
     (plain.epoch_ms, plain.hyperparameters) = (120_000, Hyperparameters::default());
@@ -237,8 +231,9 @@ fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
 }
 
 #[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
 fn both_verifiers_derive_the_same_genesis_with_tracks_and_task_params() {
-    let Some(derive) = example("genesis.py") else { return };
+    let derive = example("genesis.py");
     let ganglion = Ganglion::new();
     let mut plain = crate::support::world::manifest(&[50, 50], 3, Hyperparameters::default());
     plain.hyperparameters = Hyperparameters::default();
@@ -264,7 +259,7 @@ fn both_verifiers_derive_the_same_genesis_with_tracks_and_task_params() {
 
 #[test]
 fn the_python_verifier_encodes_every_declared_parameter() {
-    let Some(derive) = example("genesis.py") else { return };
+    let derive = example("genesis.py");
     let ganglion = Ganglion::new();
     let mut manifest = crate::support::world::manifest(&[50, 50], 1, Hyperparameters::default());
     manifest.hyperparameters = Hyperparameters::default();

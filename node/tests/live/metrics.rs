@@ -9,21 +9,15 @@ use ganglion_runtime::metrics::table::{self, Kind, Metric, Since, Values};
 use crate::support::process::{Node, peer_of, subnet_of_two};
 use crate::support::run::Ganglion;
 
-/// Runs `promtool check metrics` (Debian package `prometheus`). A missing tool fails the test only
-/// with `GANGLION_TEST_PROMTOOL=required`, which `.ci/run` sets if it is installed.
+/// Runs `promtool check metrics` (Debian package `prometheus`).
 fn promtool(scrape: &str) {
-    let started = Command::new("promtool")
+    let mut child = Command::new("promtool")
         .args(["check", "metrics"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
-        .spawn();
-    let Ok(mut child) = started else {
-        let text = "NOT TESTED: promtool check metrics. It needs promtool (Debian: prometheus)";
-        assert_ne!(std::env::var("GANGLION_TEST_PROMTOOL").as_deref(), Ok("required"), "{text}");
-        eprintln!("{text}");
-        return;
-    };
+        .spawn()
+        .expect("promtool is installed");
     child.stdin.take().unwrap().write_all(scrape.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
     let output_text =

@@ -258,10 +258,6 @@ fn closed_outputs_cause_no_panic() {
 
 #[test]
 fn an_interrupted_password_prompt_restores_the_terminal() {
-    if !Command::new("python3").arg("--version").output().is_ok_and(|run| run.status.success()) {
-        eprintln!("SKIPPED: there is no python3 on this machine");
-        return;
-    }
     reset_ignored_signals();
     let home = Ganglion::new();
     let mut python = Command::new("python3");

@@ -552,11 +552,6 @@ fn python_miner() -> PathBuf {
 
 #[tokio::test]
 async fn the_python_example_is_a_good_miner() {
-    let python = Command::new("python3").arg("--version").output();
-    if !python.is_ok_and(|version| version.status.success()) {
-        eprintln!("SKIPPED: there is no python3 on this machine");
-        return;
-    }
     let command = vec!["python3".into(), python_miner().to_string_lossy().into_owned()];
     let handle = WorkerHandle::spawn(spec(command, Role::Miner, digits::TASK));
     let accuracy = accuracy_probe(&handle, 1, SEED).await.expect("measures");

@@ -37,12 +37,7 @@ fn node_pauses_on_unwritable_disk_and_resumes() {
     if std::env::var_os(INSIDE).is_some() {
         return run_on_small_disk();
     }
-    let Some(flags) = namespace() else {
-        let text = "NOT TESTED: a full disk. It needs `unshare --mount`: root, or user namespaces \
-                    (sysctl kernel.unprivileged_userns_clone=1)";
-        assert_ne!(std::env::var("GANGLION_TEST_MOUNT").as_deref(), Ok("required"), "{text}");
-        return writeln!(std::io::stderr(), "{text}").unwrap();
-    };
+    let flags = namespace().expect("`unshare --mount` needs root, or user namespaces");
     let this = std::env::current_exe().unwrap();
     let output = Command::new("unshare")
         .args(flags)

@@ -5,6 +5,7 @@ use ganglion_types::extensions::Rules;
 
 use super::*;
 use crate::support::world::coldkey;
+use crate::verifiers::Verifiers;
 
 /// Eleven epochs in eras of four.
 fn subnet_with_eras() -> World {
@@ -57,7 +58,7 @@ fn an_impossible_proof_names_its_cause() {
     }
 }
 
-pub(super) fn check_both_verifiers() {
+pub(super) fn check_files(verifiers: Verifiers) {
     let world = subnet_with_eras();
     let good = payout(&world, 2, 11);
     let other = payout(&world, 7, 10);
@@ -103,5 +104,5 @@ pub(super) fn check_both_verifiers() {
         file.as_object_mut().unwrap().remove(step);
         add(&format!("{step}: missing"), &file, Some(if_missing));
     }
-    assert_verdicts(&files, checkpoint(&world, 11), "backward");
+    assert_verdicts(&files, checkpoint(&world, 11), "backward", verifiers);
 }

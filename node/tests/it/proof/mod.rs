@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 use self::tampering::{resign, tampered};
 use crate::support::run::Ganglion;
 use crate::support::world::{World, hotkey};
-use crate::verifiers::python_verdicts;
+use crate::verifiers::{Verifiers, python_verdicts};
 
 pub(crate) const LAST: u64 = 8;
 
@@ -92,18 +92,16 @@ fn export(dir: &Path, files: &Files, checkpoint: &str) {
     std::fs::write(dir.join("index.json"), index.to_string()).unwrap();
 }
 
-#[test]
-fn both_verifiers_take_good_files_and_refuse_tampered_ones_for_the_same_reason() {
+fn check_payout_files(verifiers: Verifiers) {
     let world = subnet_with_history();
     let checkpoint = checkpoint(&world, 1);
     let (good, tampered) = (good_files(&world), tampered(&world));
     let codes: std::collections::BTreeSet<_> = tampered.values().map(|(_, code)| *code).collect();
     assert!(tampered.len() >= 75 && codes.len() == 23, "{} {codes:?}", tampered.len());
-    assert_verdicts(&good.into_iter().chain(tampered).collect(), checkpoint, "");
+    assert_verdicts(&good.into_iter().chain(tampered).collect(), checkpoint, "", verifiers);
 }
 
-#[test]
-fn both_verifiers_take_good_files_with_standings_and_refuse_tampered_ones() {
+fn check_files_with_standings(verifiers: Verifiers) {
     let world = crate::leaderboard::challenged();
     let file = |epoch: u64| {
         world.client().get_value(&format!("/v1/epochs/{epoch}/proof/{}?from=1", hotkey(2))).unwrap()
@@ -137,11 +135,10 @@ fn both_verifiers_take_good_files_with_standings_and_refuse_tampered_ones() {
     ];
     let files =
         files.map(|(name, value, code)| (name.to_owned(), (value.to_string().into_bytes(), code)));
-    assert_verdicts(&files.into(), checkpoint(&world, 1), "leader");
+    assert_verdicts(&files.into(), checkpoint(&world, 1), "leader", verifiers);
 }
 
-#[test]
-fn both_verifiers_take_good_files_with_tracks_and_refuse_tampered_ones() {
+fn check_files_with_tracks(verifiers: Verifiers) {
     let worlds = [
         ("tracks", crate::track_display::with_leaders()),
         ("eight-tracks", crate::track_display::largest()),
@@ -165,13 +162,31 @@ fn both_verifiers_take_good_files_with_tracks_and_refuse_tampered_ones() {
     }
 }
 
+const CHECKS: [fn(Verifiers); 4] = [
+    check_payout_files,
+    check_files_with_standings,
+    check_files_with_tracks,
+    backward::check_files,
+];
+
 #[test]
-fn both_verifiers_take_good_files_that_run_backwards_and_refuse_tampered_ones() {
-    backward::check_both_verifiers();
+fn the_verifier_takes_good_files_and_refuses_tampered_ones() {
+    CHECKS.into_iter().for_each(|check| check(Verifiers::Rust));
 }
 
-/// Checks the files with both verifiers, and exports them to a subdirectory.
-fn assert_verdicts(files: &Files, checkpoint: Checkpoint, subdirectory: &str) {
+#[test]
+#[ignore = "needs Python with cryptography; `.ci/run verifiers` runs it"]
+fn both_verifiers_refuse_tampered_files_for_the_same_reason() {
+    CHECKS.into_iter().for_each(|check| check(Verifiers::Both));
+}
+
+/// Checks the files, and exports them to a subdirectory.
+fn assert_verdicts(
+    files: &Files,
+    checkpoint: Checkpoint,
+    subdirectory: &str,
+    verifiers: Verifiers,
+) {
     let dir = tempfile::tempdir().unwrap();
     let (mut numbers, mut wrong) = (BTreeMap::new(), Vec::new());
     for (number, (name, (bytes, code))) in files.iter().enumerate() {
@@ -192,8 +207,10 @@ fn assert_verdicts(files: &Files, checkpoint: Checkpoint, subdirectory: &str) {
     if let Some(dir) = std::env::var_os("GANGLION_TEST_PROOFS") {
         export(&Path::new(&dir).join(subdirectory), files, &trusted);
     }
+    if verifiers == Verifiers::Rust {
+        return;
+    }
     let verdicts = python_verdicts(dir.path(), ["--checkpoint", &trusted]);
-    let Some(verdicts) = verdicts else { return };
     assert_eq!(verdicts.len(), files.len());
     let wrong: Vec<_> = verdicts
         .iter()
