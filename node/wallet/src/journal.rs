@@ -96,6 +96,7 @@ impl Journal {
         Ok(Some(file))
     }
 
+    /// Returns whether a command has left an operation whose outcome it has not reported.
     pub fn has_open(&self) -> bool {
         self.files().iter().any(|path| has_state(path, OPEN))
     }

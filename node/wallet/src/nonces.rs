@@ -55,11 +55,13 @@ pub struct Nonces {
 }
 
 impl Nonces {
+    /// Returns a coldkey's nonces, without those that pending operations use.
     pub fn of_account(account: &Account) -> Self {
         let end = account.nonce.saturating_add(NONCE_WINDOW);
         Self { due: account.nonce, free: account.next_nonce.unwrap_or(end)..end }
     }
 
+    /// Returns a hotkey's nonces: as many from `due` on as a node's pool keeps.
     pub const fn of_hotkey(due: u64) -> Self {
         Self { due, free: due..due.saturating_add(Pool::MEMBERSHIP_OPS as u64) }
     }
@@ -74,6 +76,7 @@ impl Nonces {
 type Submitted<'a> = (Tracker<'a>, Option<Resolution>);
 
 impl<'a> Wallet<'a> {
+    /// Fetches the signer's current nonces from the node.
     pub fn nonces(&self, signer: &Signer) -> Result<Nonces, Failure> {
         Ok(match signer.kind {
             KeyKind::Coldkey => Nonces::of_account(&self.account(&signer.coldkey)?),
@@ -89,7 +92,7 @@ impl<'a> Wallet<'a> {
         operation: &Operation,
     ) -> Result<Submitted<'a>, Failure> {
         let mut line = self.console.progress_line();
-        let mut stall = Stall::new();
+        let mut stall = Stall::default();
         let mut waited = 0;
         loop {
             let lock = journal.lock()?;

@@ -15,9 +15,11 @@ const SCHEMA: &str = "ganglion/signed-operation/1";
 /// Timeout for one `POST /v1/ops`.
 const POST_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// A signed operation, with all that is needed to send it again and to find its outcome.
 #[derive(Clone, Debug)]
 pub struct Signed {
     item: Item,
+    /// The operation, with its nonce and expiry.
     pub op: RegistryOp,
     /// The epoch being closed when it was signed: no earlier cut can include it.
     pub since: u64,
@@ -38,6 +40,7 @@ struct Stored {
 }
 
 impl Signed {
+    /// Signs `op` for `subnet`. `since` is the epoch being closed.
     pub fn new(
         subnet: SubnetId,
         op: RegistryOp,
@@ -50,10 +53,12 @@ impl Signed {
         Ok(Self { item, op, since, signed_at_ms: units::now_ms(), idempotency_key: hex(&key) })
     }
 
+    /// Returns the operation's id, in hex.
     pub fn id(&self) -> String {
         self.item.id().to_hex()
     }
 
+    /// Returns the subnet that it was signed for.
     pub fn subnet(&self) -> SubnetId {
         *self.item.subnet()
     }
@@ -65,6 +70,7 @@ impl Signed {
         client.within(POST_TIMEOUT).submit_operation(&body, &self.idempotency_key, exclusive)
     }
 
+    /// Asks a node for its status, searching only the cuts that could include it.
     pub fn status(&self, client: &Client) -> Result<OpStatus, ApiError> {
         client.operation(self.id(), Some(self.since), Some(self.op.valid_until.get()))
     }

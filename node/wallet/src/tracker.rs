@@ -30,12 +30,14 @@ const GAP_EPOCHS_MAX: u64 = 5;
 /// The result of executing an operation in a cut.
 #[derive(Debug)]
 pub struct Decision {
+    /// The epoch of the cut.
     pub epoch: u64,
     /// `done`, or the reason for the failure.
     pub outcome: String,
 }
 
 impl Decision {
+    /// Returns whether the operation succeeded.
     pub fn is_done(&self) -> bool {
         OutcomeKind::of(&self.outcome) == OutcomeKind::Done
     }
@@ -46,6 +48,7 @@ impl Decision {
 pub enum Resolution {
     /// A node has accepted it, and the user does not want to wait.
     Accepted,
+    /// A cut has executed it, with or without success.
     Decided(Decision),
     /// Another operation used the nonce, so this one can never take effect.
     NonceTaken,
@@ -56,9 +59,13 @@ pub enum Resolution {
 /// Submits a signed operation and polls for its outcome.
 #[derive(Debug)]
 pub struct Tracker<'a> {
+    /// The node that is asked.
     pub client: &'a Client,
+    /// The signer's journal.
     pub journal: &'a Journal,
+    /// The operation that is followed.
     pub signed: Signed,
+    /// Its file in the journal, if it has one.
     pub entry: Option<Entry>,
     /// The flags that select the node in a suggested command.
     pub flags: String,
@@ -84,11 +91,13 @@ pub struct Stall {
     progressed: Instant,
 }
 
-impl Stall {
-    pub fn new() -> Self {
+impl Default for Stall {
+    fn default() -> Self {
         Self { closing: None, progressed: Instant::now() }
     }
+}
 
+impl Stall {
     /// Returns whether an epoch has been certified since the last call.
     pub fn advanced(&mut self, status: &Status) -> bool {
         let before = self.closing.replace(status.closing);
@@ -150,7 +159,7 @@ impl Tracker<'_> {
             send: !self.accepted,
             line: self.journal.console.progress_line(),
             // A cut may be certified before the first poll.
-            stall: Stall { closing: Some(self.signed.since), ..Stall::new() },
+            stall: Stall { closing: Some(self.signed.since), ..Stall::default() },
             began: None,
         };
         if self.accepted {

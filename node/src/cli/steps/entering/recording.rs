@@ -107,7 +107,7 @@ impl Recorder<'_> {
     /// the same submission, sent by another command.
     fn wait_for_cut(&self) -> Result<(), Failure> {
         output::note("Another operation of the hotkey is pending; waiting for its cut.");
-        let mut stall = Stall::new();
+        let mut stall = Stall::default();
         loop {
             let status = self.sender.client.status()?;
             if stall.advanced(&status) {
