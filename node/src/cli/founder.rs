@@ -2,7 +2,7 @@
 
 use clap::Args;
 use ganglion_base::exit::Failure;
-use serde_json::json;
+use serde::Serialize;
 
 use super::steps::joining::founding::{NodeArgs, confirm, own_keys, start};
 use super::steps::joining::{founder_line, setup};
@@ -50,15 +50,22 @@ pub(crate) fn run(global: &Global, args: FounderArgs) -> Result<(), Failure> {
     let founder = own_keys(global, &mut join)?;
     let line = founder_line::write(&founder);
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/founder/1",
-            "line": line,
-            "hotkey": founder.hotkey.to_string(),
-            "coldkey": founder.coldkey.to_string(),
-        }));
+        let report = FounderJson {
+            line: &line,
+            hotkey: founder.hotkey.to_string(),
+            coldkey: founder.coldkey.to_string(),
+        };
+        return output::print_json(&output::tagged("ganglion/founder/1", report));
     }
     output::note("Send this line to whoever launches. It has no secrets:");
     output::print(&format!("{line}\n"))?;
     output::note("When you get the invitation, run `ganglion founder INVITATION`.");
     Ok(())
+}
+
+#[derive(Serialize)]
+struct FounderJson<'a> {
+    line: &'a str,
+    hotkey: String,
+    coldkey: String,
 }

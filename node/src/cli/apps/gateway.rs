@@ -7,14 +7,13 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_consensus::ledger::{GATEWAYS_MAX, GATEWAYS_RECORD};
 use ganglion_types::Operation;
-use serde_json::json;
 
 use crate::cli::common::address;
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, short_units};
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::{SendArgs, Sender};
+use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::{Global, output};
 use crate::units::show_millionths;
 
@@ -84,7 +83,7 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
     };
     let value = gateways.join(" ").into();
     let record = Operation::SetRecord { name: GATEWAYS_RECORD.into(), value };
-    sender.send(&signer, record, |_| Ok(balances::summary(caveat, "gateways", json!(gateways))))
+    sender.send(&signer, record, |_| Ok(Summary::new(caveat, Detail::Gateways(gateways))))
 }
 
 /// Returns the gateway list after adding or removing the `named` hotkeys.

@@ -16,7 +16,7 @@ use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest};
 
 use super::common::settings::resolve;
-use super::common::terminal;
+use super::common::{local_nodes, terminal};
 use super::steps::joining::args::JoinArgs;
 use super::steps::joining::founding::NodeArgs;
 use super::steps::joining::{founder_line, nodes};
@@ -26,8 +26,7 @@ use super::steps::project::publishing::require_no_test_data;
 use super::steps::project::tested::{self, Tested};
 use super::steps::subnet::heats;
 use super::steps::subnet::model::Model;
-use crate::cli::common::local_nodes;
-use crate::cli::{Global, output};
+use super::{Global, output};
 use crate::config::Source;
 use crate::{manifest, models, units};
 

@@ -7,7 +7,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::lock_settings;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, parse_tokens, show_tokens};
 use ganglion_runtime::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_budget};
-use serde_json::json;
+use serde::Serialize;
 
 use super::{Agreement, Own, Prize, chain_failure, describe, setup_failure};
 use crate::api::Client;
@@ -133,9 +133,8 @@ pub(super) fn run(global: &Global, args: &AcceptArgs) -> Result<(), Failure> {
     own.accept(*address, Accepted { budget, decimals: *decimals })?;
 
     if global.json {
-        return output::print_json(
-            &json!({"schema": "ganglion/prize-accept/1", "address": address, "budget": shown}),
-        );
+        let report = AcceptedJson { address: *address, budget: &shown };
+        return output::print_json(&output::tagged("ganglion/prize-accept/1", report));
     }
     if budget == 0 {
         return output::print("The node sends nothing more for this prize, and only watches it.\n");
@@ -144,4 +143,10 @@ pub(super) fn run(global: &Global, args: &AcceptArgs) -> Result<(), Failure> {
         "The node will now accept its seat on the chain. Follow it with `ganglion prize show {address}{}`.\n",
         args.api.flags(global)
     ))
+}
+
+#[derive(Serialize)]
+struct AcceptedJson<'a> {
+    address: Account,
+    budget: &'a str,
 }

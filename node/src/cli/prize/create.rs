@@ -11,9 +11,8 @@ use ganglion_runtime::prizes::{Accepted, default_slice, doubts, gas_budget, show
 use ganglion_types::SubnetId;
 
 use super::deploy::Deployment;
-use super::{
-    Agreement, Own, Prize, RISKS, accept, chain_failure, describe, show, sponsor_warnings,
-};
+use super::json::PrizeJson;
+use super::{Agreement, Own, Prize, RISKS, accept, chain_failure, describe, sponsor_warnings};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::steps::prizes::lines::columns;
 use crate::cli::steps::prizes::payee::prizes;
@@ -282,7 +281,7 @@ pub(super) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
     }
     let prize = Prize::read(chain, address)?;
     if global.json {
-        return output::print_json(&show::to_json(&prize, &doubts));
+        return output::print_json(&PrizeJson::new(&prize, &doubts));
     }
     output::print(&format!(
         "{}\n",

@@ -3,6 +3,7 @@
 mod accept;
 mod create;
 mod deploy;
+mod json;
 mod referee;
 pub(crate) mod show;
 mod sponsor_warnings;
@@ -294,8 +295,8 @@ fn describe(
 
 #[cfg(test)]
 mod tests {
-    use super::super::steps::prizes::lines::columns;
     use super::*;
+    use crate::cli::steps::prizes::lines::columns;
 
     const DAY: u64 = 24 * 60 * 60;
 

@@ -4,11 +4,11 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_chain::AnchorError;
-use ganglion_chain::prize::{COIN_DECIMALS, fee_cap_text, show_tokens};
+use ganglion_chain::prize::{Account, COIN_DECIMALS, fee_cap_text, show_tokens};
 use ganglion_runtime::prizes::{
     RefereeSettings, keep_referee_key, prize_file, referee_key_copy, write_prize_file,
 };
-use serde_json::json;
+use serde::Serialize;
 use zeroize::Zeroizing;
 
 use super::{chain_failure, data_dir, setup_failure};
@@ -93,18 +93,22 @@ pub(super) fn run(global: &Global, args: &RefereeArgs) -> Result<(), Failure> {
         output::note(&format!("The new key is kept with your other keys, as {}.", copy.display()));
     }
 
-    let (chain_id, account) = (settings.chain_id, chain.account());
+    let chain_id = settings.chain_id;
+    let account = chain.account();
     if global.json {
-        let accepted = Vec::from_iter(settings.accepted.keys());
-        return output::print_json(&json!({
-            "schema": "ganglion/prize-referee/1",
-            "chain_id": chain_id,
-            "account": account,
-            "coins": coins,
-            "accepted": accepted,
-        }));
+        let accepted = Vec::from_iter(settings.accepted.into_keys());
+        let report = RefereeJson { chain_id, account, coins, accepted };
+        return output::print_json(&output::tagged("ganglion/prize-referee/1", report));
     }
     output::print(&format!(
         "This node can referee on chain {chain_id}, as {account}, which has {coins} coins.\n"
     ))
+}
+
+#[derive(Serialize)]
+struct RefereeJson {
+    chain_id: u64,
+    account: Account,
+    coins: String,
+    accepted: Vec<Account>,
 }

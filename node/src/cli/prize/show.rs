@@ -7,16 +7,17 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_chain::prize::{Account, Call, Sponsoring};
 use ganglion_runtime::prizes::{
-    Doubt, Offer, RefereeSettings, Token, can_stop, doubts, offer_text, show_span,
+    Offer, RefereeSettings, Token, can_stop, doubts, offer_text, show_span,
 };
 use ganglion_types::Coldkey;
-use serde_json::{Value, json};
+use serde::Serialize;
 
+use super::json::{PrizeJson, Received};
 use super::{Prize, chain_failure, data_dir, describe, setup_failure};
 use crate::api::Client;
 use crate::cli::common::address;
 use crate::cli::common::api::ApiArgs;
-use crate::cli::steps::prizes::lines::{columns, own_coldkey};
+use crate::cli::steps::prizes::lines::{self, columns, own_coldkey};
 use crate::cli::steps::prizes::pay::Pay;
 use crate::cli::steps::prizes::payee::{known_notes, prizes};
 use crate::cli::{Global, output};
@@ -89,48 +90,13 @@ pub(crate) struct StopArgs {
     reader: ReaderArgs,
 }
 
-pub(super) fn to_json(prize: &Prize, doubts: &[Doubt]) -> Value {
-    let Prize { address, terms, decimals, head, holdings } = prize;
-    let seats = terms.referees.iter().enumerate();
-    let seats = seats.map(|(seat, account)| json!({"account": account, "accepted": holdings.accepted >> seat & 1 == 1}));
-    json!({
-        "schema": "ganglion/prize/1",
-        "address": address,
-        "checked": true,
-        "chain_id": terms.chain_id,
-        "subnet": terms.subnet.to_hex(),
-        "token": terms.token,
-        "decimals": decimals,
-        "sponsor": terms.sponsor,
-        "amount": prize.tokens(terms.amount),
-        "least": prize.tokens(terms.least),
-        "start": terms.start,
-        "end": terms.end,
-        "ends_at": holdings.ends_at,
-        "closes_at": holdings.ends_at + terms.grace,
-        "slice": terms.slice,
-        "notice": terms.notice,
-        "grace": terms.grace,
-        "from_submission": terms.from_submission,
-        "quorum": terms.quorum,
-        "referees": seats.collect::<Vec<_>>(),
-        "ready": holdings.is_ready(terms),
-        "funded": holdings.is_funded,
-        "finality_hidden": holdings.hides_finality,
-        "balance": prize.tokens(holdings.balance),
-        "paid": prize.tokens(holdings.paid),
-        "held": prize.tokens(holdings.held(terms, head.time)),
-        "warnings": doubts.iter().map(|doubt| &doubt.text).collect::<Vec<_>>(),
-    })
-}
-
 /// Says what a coldkey has received, or why it cannot be paid.
 fn own_pay(
     chain: &dyn Sponsoring,
     prize: &Prize,
     client: &Client,
     coldkey: Coldkey,
-) -> Result<(String, Value), Failure> {
+) -> Result<(String, Received), Failure> {
     let Prize { address, terms, head, holdings, .. } = prize;
     let account = known_notes(client)?.get(&(coldkey, terms.chain_id)).map(|note| note.account);
     let standings = chain.standings(*address, head, 0, &[(coldkey, account.unwrap_or_default())]);
@@ -155,10 +121,7 @@ fn own_pay(
         Some(to) => format!("received {received} at {to}, and {paid} in all"),
     };
     let [paid, received] = [standing.paid, standing.received].map(|units| prize.tokens(units));
-    Ok((
-        text,
-        json!({"coldkey": coldkey.to_string(), "account": account, "received": received, "paid": paid}),
-    ))
+    Ok((text, Received { coldkey: coldkey.to_string(), account, received, paid }))
 }
 
 fn state_rows(prize: &Prize) -> Vec<(&'static str, String)> {
@@ -210,12 +173,12 @@ fn print_reported(global: &Global, client: &Client, pay: Option<&Pay>) -> Result
         return output::print_json(&output::tagged("ganglion/prizes/1", List { prizes }));
     }
 
-    let mut rows = crate::cli::steps::prizes::lines::lines(client);
+    let mut rows = lines::lines(client);
     if rows.is_empty() {
         return output::print("No validator reports a prize.\n");
     }
     if pay.is_none_or(|pay| pay.prizes.is_empty()) {
-        rows.extend(crate::cli::steps::prizes::lines::missing_payee(client));
+        rows.extend(lines::missing_payee(client));
     }
     output::print(&format!("{}\n{}", columns(&rows), pay.map_or_default(Pay::text)))
 }
@@ -251,7 +214,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         let Ok(prize) = prize.map_err(|error| failure = Some(error)) else { continue };
 
         let doubts = doubts(&prize.terms, &report);
-        let mut json = to_json(&prize, &doubts);
+        let mut json = PrizeJson::new(&prize, &doubts);
         let mut rows = vec![("prize", address.to_string())];
         let ends_at = prize.holdings.ends_at;
         rows.extend(describe(&prize.terms, ends_at, prize.decimals, &report, Account::default()));
@@ -260,13 +223,13 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         let token =
             Token::new(prize.terms.chain_id, prize.terms.token, prize.decimals, symbol.as_deref());
         rows.extend(symbol.map(|_| ("pays in", token.text())));
-        json["token_text"] = token.text().into();
+        json.token_text = Some(token.text());
 
         rows.extend(state_rows(&prize));
         if let Some(coldkey) = coldkey {
             let (text, figures) = own_pay(&*chain, &prize, &client, coldkey)?;
             rows.push(("you", text));
-            json["you"] = figures;
+            json.you = Some(figures);
         }
         if let Some(pay) = pay.as_ref().and_then(|pay| pay.of(chain.chain_id(), address)) {
             // The chain knows the rest better than the node does.
@@ -274,16 +237,16 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
                 let line = pay.lines.iter().find(|line| line.label == label);
                 rows.extend(line.map(|line| (label, text::line(&line.text).into_owned())));
             }
-            json["pay"] = json!(pay);
+            json.pay = Some(pay);
         }
 
         rows.extend(doubts.into_iter().map(|doubt| ("warning", doubt.text)));
         all.push((columns(&rows) + "\n", json));
     }
 
-    let (texts, json): (Vec<_>, Vec<_>) = all.into_iter().unzip();
+    let (texts, prizes): (Vec<_>, Vec<_>) = all.into_iter().unzip();
     if global.json {
-        output::print_json(&json!({"schema": "ganglion/prizes/1", "prizes": json}))?;
+        output::print_json(&output::tagged("ganglion/prizes/1", List { prizes }))?;
     } else {
         output::print(&texts.join("\n"))?;
     }
@@ -331,10 +294,8 @@ pub(super) fn stop(global: &Global, args: &StopArgs) -> Result<(), Failure> {
     let (to, data) = chain.encode(&call);
     let data = format!("0x{}", hex::encode(data));
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/prize-stop/1", "chain_id": terms.chain_id,
-            "from": terms.sponsor, "to": to, "data": data, "effect": effect,
-        }));
+        let report = StopJson { chain_id: terms.chain_id, from: terms.sponsor, to, data, effect };
+        return output::print_json(&output::tagged("ganglion/prize-stop/1", report));
     }
     let rows = [
         ("chain", terms.chain_id.to_string()),
@@ -349,15 +310,24 @@ pub(super) fn stop(global: &Global, args: &StopArgs) -> Result<(), Failure> {
     ))
 }
 
-#[derive(serde::Serialize)]
-struct List<'a> {
-    prizes: Vec<ListedPrize<'a>>,
+#[derive(Serialize)]
+struct List<T> {
+    prizes: Vec<T>,
 }
 
-#[derive(serde::Serialize)]
+#[derive(Serialize)]
 struct ListedPrize<'a> {
     #[serde(flatten)]
     prize: PrizeRow,
     #[serde(skip_serializing_if = "Option::is_none")]
     pay: Option<&'a PrizePay>,
+}
+
+#[derive(Serialize)]
+struct StopJson {
+    chain_id: u64,
+    from: Account,
+    to: Account,
+    data: String,
+    effect: String,
 }

@@ -8,7 +8,7 @@ use ganglion_base::exit::Failure;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, Call, Sponsoring, show_tokens};
 use ganglion_chain::{AnchorError, Prepared};
 use ganglion_runtime::prizes::RefereeSettings;
-use serde_json::json;
+use serde::Serialize;
 
 use super::wait::wait;
 use super::{Own, Prize, chain_failure, setup_failure};
@@ -192,14 +192,8 @@ pub(super) fn run(global: &Global, args: &WithdrawArgs) -> Result<(), Failure> {
 
     let amount = coins(sent.map_or(0, |(_, wei)| wei));
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/prize-withdraw/1",
-            "chain_id": chain_id,
-            "from": account,
-            "to": to,
-            "coins": amount,
-            "transaction": transaction,
-        }));
+        let report = WithdrawalJson { chain_id, from: account, to, coins: amount, transaction };
+        return output::print_json(&output::tagged("ganglion/prize-withdraw/1", report));
     }
     output::print(&match transaction {
         Some(name) => format!("Sent {amount} coins to {to} on chain {chain_id}, in {name}.\n"),
@@ -208,4 +202,13 @@ pub(super) fn run(global: &Global, args: &WithdrawArgs) -> Result<(), Failure> {
             coins(balance)
         ),
     })
+}
+
+#[derive(Serialize)]
+struct WithdrawalJson {
+    chain_id: u64,
+    from: Account,
+    to: Account,
+    coins: String,
+    transaction: Option<String>,
 }

@@ -32,8 +32,8 @@ use super::steps::voting::diff::{self, Diff};
 use super::steps::voting::sending;
 use super::steps::voting::task_params::{self, params_change};
 use super::steps::voting::voter::{Voter, VoterArgs};
+use super::{Global, output};
 use crate::api::types::RevisionRow;
-use crate::cli::{Global, output};
 use crate::manifest::params::Assignment;
 use crate::units::{show_millionths, show_ms};
 

@@ -12,7 +12,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Hotkey, Manifest, TaskParams, Tracks};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::unknown;
 use crate::api::Client;
@@ -24,7 +24,7 @@ use crate::cli::steps::signing::lead_warning::revision_text;
 use crate::cli::steps::subnet::tracks;
 use crate::cli::steps::voting::admission::approved;
 use crate::cli::steps::voting::diff::{self, Diff};
-use crate::cli::steps::voting::revisions::{changes, support};
+use crate::cli::steps::voting::revisions::{self, changes, support};
 use crate::cli::steps::voting::task_params::{self, from_json};
 
 /// A diff is printed in pieces of this size.
@@ -32,7 +32,7 @@ const PRINTED_BYTES: usize = 64 << 10;
 /// The most lines of a diff in JSON, all of which are in memory at once.
 const JSON_LINES: usize = 500_000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Stage {
     Proposed,
@@ -102,7 +102,7 @@ impl Matters {
                 Some(_) => Change::Upgrade(current.clone(), former),
                 None => Change::Upgrade(former, current.clone()),
             };
-            let heading = crate::cli::steps::voting::revisions::last_upgrade(last, clock);
+            let heading = revisions::last_upgrade(last, clock);
             all.push(Matter { tracks, ..Matter::new(last.id, Stage::InForce, heading, change) });
         }
         for row in &report.revisions {
@@ -169,10 +169,11 @@ impl Matters {
         })
     }
 
-    pub(super) fn json(&self, client: &Client) -> Value {
-        let revisions = Vec::from_iter(self.revisions.iter().map(|matter| matter.json(client)));
-        let candidates = Vec::from_iter(self.waiting());
-        json!({"schema": "ganglion/review/1", "revisions": revisions, "candidates": candidates})
+    pub(super) fn json(&self, client: &Client) -> MattersJson<'_> {
+        MattersJson {
+            revisions: self.revisions.iter().map(|matter| matter.json(client)).collect(),
+            candidates: self.waiting().collect(),
+        }
     }
 }
 
@@ -347,7 +348,7 @@ impl Matter {
         }
     }
 
-    pub(super) fn json(&self, client: &Client) -> Value {
+    pub(super) fn json(&self, client: &Client) -> MatterJson<'_> {
         let changes = match &self.change {
             Change::Upgrade(from, to) => task_params::params_change(from, to, 0) + "\n",
             Change::Tracks(_) => String::new(),
@@ -362,20 +363,41 @@ impl Matter {
             });
             lines
         });
-        json!({
-            "id": self.id,
-            "stage": self.stage,
-            "has_voted": self.has_voted,
-            "may_vote": self.may_vote,
-            "package": self.digest().map(|digest| digest.to_hex()),
-            "allowed": self.is_allowed,
-            "confinement": self.confinement,
-            "changes": changes.trim_end(),
-            "lead_warning": self.warning,
-            "diff": lines,
-            "unread": diff.map(|diff| diff.unread()),
-        })
+        MatterJson {
+            id: self.id,
+            stage: self.stage,
+            has_voted: self.has_voted,
+            may_vote: self.may_vote,
+            package: self.digest().map(|digest| digest.to_hex()),
+            allowed: self.is_allowed,
+            confinement: self.confinement.as_ref(),
+            changes: changes.trim_end().into(),
+            lead_warning: self.warning.as_deref(),
+            diff: lines,
+            unread: diff.map(|diff| diff.unread()),
+        }
     }
+}
+
+#[derive(Serialize)]
+pub(super) struct MattersJson<'a> {
+    revisions: Vec<MatterJson<'a>>,
+    candidates: Vec<&'a SeatRow>,
+}
+
+#[derive(Serialize)]
+pub(super) struct MatterJson<'a> {
+    id: u64,
+    stage: Stage,
+    has_voted: bool,
+    may_vote: bool,
+    package: Option<String>,
+    allowed: bool,
+    confinement: Option<&'a Confinement>,
+    changes: String,
+    lead_warning: Option<&'a str>,
+    diff: Option<Vec<String>>,
+    unread: Option<Vec<String>>,
 }
 
 /// Returns whether a revision that was pending has left the ledger before its first epoch, or

@@ -11,20 +11,20 @@ use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent};
 use ganglion_types::Operation;
 use ganglion_types::package::PackageId;
-use serde_json::json;
+use serde::Serialize;
 
 use self::matters::{Matter, Matters, Stage};
+use super::common::clock::EpochClock;
+use super::common::syncing::synced_status;
 use super::common::terminal;
 use super::steps::project::joined::Joined;
 use super::steps::project::lineup;
-use super::steps::signing::balances;
+use super::steps::signing::summary::{Detail, Summary};
 use super::steps::voting::revisions::last_upgrade;
 use super::steps::voting::voter::{Voter, VoterArgs};
 use super::steps::voting::{admission, sending, upgrade};
+use super::{Global, output};
 use crate::api::Client;
-use crate::cli::common::clock::EpochClock;
-use crate::cli::common::syncing::synced_status;
-use crate::cli::{Global, output};
 
 /// The lines of a diff that are shown unasked.
 const DIFF_LINES: usize = 60;
@@ -113,7 +113,10 @@ pub(crate) fn run(global: &Global, args: &ReviewArgs) -> Result<(), Failure> {
         return admission::send_admission(global, &args.sign.sign, matters.candidate(uid)?);
     }
     if global.json {
-        return output::print_json(&matters.json(&review.client));
+        return output::print_json(&output::tagged(
+            "ganglion/review/1",
+            matters.json(&review.client),
+        ));
     }
 
     let is_relevant = |code: &str| ["package_failed", "not_scoring"].contains(&code);
@@ -223,10 +226,8 @@ impl Review<'_> {
 
     fn report(&self, matter: &Matter, outcome: &str, text: &str) -> Result<(), Failure> {
         if self.global.json {
-            let schema = "ganglion/review-answer/1";
-            return output::print_json(
-                &json!({"schema": schema, "id": matter.id, "outcome": outcome}),
-            );
+            let report = AnswerJson { id: matter.id, outcome };
+            return output::print_json(&output::tagged("ganglion/review-answer/1", report));
         }
         output::print(&format!("Revision {} {text}.\n", matter.id))
     }
@@ -286,7 +287,7 @@ impl Review<'_> {
                     "The vote is over; `ganglion subnet parameters` shows what is in force.".into(),
                 ),
             };
-            Ok(balances::summary(text, "undo", json!(outcome)))
+            Ok(Summary::new(text, Detail::Undo(outcome)))
         })
     }
 }
@@ -310,4 +311,10 @@ fn choices(matter: &Matter) -> Vec<(&'static str, &'static str, Answer)> {
 fn unknown(message: String) -> Failure {
     Failure::input(Code::RULE_NO_REVISION, message)
         .with_hint("Run `ganglion review` to list what is open.")
+}
+
+#[derive(Serialize)]
+struct AnswerJson<'a> {
+    id: u64,
+    outcome: &'a str,
 }

@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::competition::Leaderboard;
+use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::api::Client;
 use crate::cli::common::address::participant;
@@ -64,11 +65,9 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     mark_if_project(output)?;
     let path = output.display().to_string();
     if global.json {
-        let schema = "ganglion/download/1";
-        let content = index.digest().to_hex();
-        let record =
-            json!({"schema": schema, "path": path, "content_digest": content, "submission": row});
-        return output::print_json(&record);
+        let report =
+            DownloadJson { path, content_digest: index.digest().to_hex(), submission: row };
+        return output::print_json(&output::tagged("ganglion/download/1", report));
     }
     output::print(&format!(
         "Saved the submission of uid {} ({}) as {}. It matches the ledger's record of epoch {}.\n",
@@ -77,6 +76,13 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
         line(&path),
         row.submitted_at
     ))
+}
+
+#[derive(Serialize)]
+struct DownloadJson {
+    path: String,
+    content_digest: String,
+    submission: SubmissionDetail,
 }
 
 /// Returns the leaderboard of every track, including the retired ones.

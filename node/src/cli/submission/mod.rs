@@ -1,4 +1,4 @@
-//! `ganglion submission`, and what it shares with `submit`.
+//! `ganglion submission`: shows or downloads an entry of a competition.
 
 pub(crate) mod download;
 pub(crate) mod status;

@@ -9,7 +9,8 @@ use crate::cli::common::address::participant;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
-use crate::cli::steps::entering::status::{render, to_json};
+use crate::cli::steps::entering::download::names_leader;
+use crate::cli::steps::entering::status::{SCHEMA, render};
 use crate::cli::steps::entering::terms::{submission_error, terms};
 use crate::cli::steps::prizes::pay::Pay;
 use crate::cli::{Global, output};
@@ -39,22 +40,17 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     terms(&client)?;
     let status = client.status()?;
     let miner = match args.miner.as_deref().unwrap_or(&status.hotkey) {
-        miner if crate::cli::steps::entering::download::names_leader(miner) => miner.into(),
+        miner if names_leader(miner) => miner.into(),
         miner => super::download::winner(&client, miner)
             .map_or_else(|| participant(global, miner), Ok)?,
     };
 
     let reports = client.submission_reports(&miner).map_err(submission_error)?;
-    let pay = pay_of(&client, &reports.submission);
+    let pay = pay_of(&client, &reports.submission).unwrap_or_default();
     if global.json {
-        let mut record = to_json(&reports);
-        if let Some(pay) = pay {
-            pay.add_to(&mut record);
-        }
-        return output::print_json(&record);
+        return output::print_json(&output::tagged(SCHEMA, pay.added_to(&reports)));
     }
-    let pay = pay.map_or_default(|pay| pay.text());
-    output::print(&(render(&reports, EpochClock::of(&status)) + &pay))
+    output::print(&(render(&reports, EpochClock::of(&status)) + &pay.text()))
 }
 
 /// Returns the prizes of a submission's author, unless its uid has passed to somebody else.

@@ -7,7 +7,7 @@ use ganglion_base::exit::Failure;
 use ganglion_config::address_warning;
 use ganglion_config::invitation::{Invitation, InvitationError, PeerAddress, Scope};
 use ganglion_persist::snapshots::Checkpoint;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::{Global, output};
@@ -85,12 +85,21 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
     if !global.json {
         return output::print(&format!("{invitation}\n"));
     }
-    output::print_json(&json!({
-        "schema": "ganglion/invitation/1",
-        "line": invitation.to_string(),
-        "subnet": invitation.subnet.to_hex(),
-        "addresses": invitation.bootnodes(),
-        "scope": invitation.scope().name(),
-        "checkpoint": invitation.checkpoint.map(|checkpoint| checkpoint.to_string()),
-    }))
+    let report = InvitationJson {
+        line: invitation.to_string(),
+        subnet: invitation.subnet.to_hex(),
+        addresses: invitation.bootnodes(),
+        scope: invitation.scope().name(),
+        checkpoint: invitation.checkpoint.map(|checkpoint| checkpoint.to_string()),
+    };
+    output::print_json(&output::tagged("ganglion/invitation/1", report))
+}
+
+#[derive(Serialize)]
+struct InvitationJson {
+    line: String,
+    subnet: String,
+    addresses: Vec<String>,
+    scope: &'static str,
+    checkpoint: Option<String>,
 }

@@ -1,37 +1,25 @@
 //! A manifest as `subnet show --json` prints it.
 //!
 //! The field names of these structs are the documented schema `ganglion/manifest/1`: a field may be
-//! added, but not renamed or removed. A field of type [`Value`] is built by the module that also
-//! words that section for the terminal.
+//! added, but not renamed or removed. A section that has a module in `steps::subnet` is built there,
+//! beside its text for the terminal.
 
 use std::collections::BTreeMap;
 
 use ganglion_api::TrackRule;
-use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao};
-use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
+use ganglion_api::competition::{CompetitionRule, PayoutRule};
+use ganglion_api::types::Amount;
+use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases};
+use serde::Serialize;
 
-use super::{relaunch, show};
-use crate::cli::output;
+use super::show;
 use crate::cli::steps::subnet::current::Current;
-use crate::cli::steps::subnet::{
-    fields, lifecycle, marking, payout, periods, safety, serving, task, win_time,
-};
+use crate::cli::steps::subnet::succession::SuccessionJson;
+use crate::cli::steps::subnet::{fields, lifecycle, marking, periods, safety, task, win_time};
 use crate::manifest::{Committee, timetable};
 
-/// Returns the whole document. `manifest` is the subnet at genesis, and `current` has the revisions
-/// that are in force.
-pub(super) fn manifest_json(
-    manifest: &Manifest,
-    committee: &Committee,
-    current: &Current,
-) -> Value {
-    // A `Value` prints its keys in alphabetical order, whatever the order of the fields.
-    json!(ManifestJson::new(manifest, committee, current))
-}
-
 #[derive(Serialize)]
-struct ManifestJson<'a> {
+pub(super) struct ManifestJson<'a> {
     schema: &'static str,
     subnet: String,
     name: &'a str,
@@ -39,31 +27,31 @@ struct ManifestJson<'a> {
     epoch_ms: u64,
     phases: PhasesJson,
     timetable: Vec<MomentJson>,
-    task: Value,
-    round: Value,
+    task: task::TaskJson<'a>,
+    round: task::RoundJson,
     /// The values at genesis.
     hyperparameters: HyperparametersJson,
     rules: u32,
     /// The values in force.
-    parameters: Value,
-    periods: Value,
+    parameters: BTreeMap<&'static str, String>,
+    periods: BTreeMap<&'static str, periods::PeriodJson>,
     /// The properties that no revision can change.
     fixed: BTreeMap<&'static str, String>,
-    marking: Value,
-    payout: Value,
-    records: Value,
-    competition: Value,
-    win_time: Value,
+    marking: Option<marking::MarkingJson>,
+    payout: Option<PayoutRule>,
+    records: Option<RecordsJson>,
+    competition: Option<CompetitionRule>,
+    win_time: Option<win_time::WinTimeJson>,
     weights: WeightsJson,
     links: LinksJson,
-    committee_rules: Value,
-    rewards: Value,
-    serving: Value,
+    committee_rules: CommitteeRulesJson,
+    rewards: lifecycle::RewardsJson,
+    serving: ServingJson,
     participants: Vec<ParticipantJson<'a>>,
     accounts: Vec<AccountJson>,
     owner: Option<String>,
     parent: Option<String>,
-    relaunch: Value,
+    relaunch: Option<SuccessionJson>,
     registry: Option<RegistryJson>,
     committee: CommitteeJson,
     warnings: Vec<String>,
@@ -72,11 +60,11 @@ struct ManifestJson<'a> {
 }
 
 impl<'a> ManifestJson<'a> {
-    fn new(manifest: &'a Manifest, committee: &Committee, current: &Current) -> Self {
+    /// `manifest` is the subnet at genesis, and `current` has the revisions that are in force.
+    pub(super) fn new(manifest: &'a Manifest, committee: &Committee, current: &Current) -> Self {
         let extensions = current.manifest.hyperparameters.extensions;
         let tracks = &current.manifest.extensions.tracks.tracks;
-        let [committee_rules, rewards] = lifecycle::json(current);
-        let [payout, records, competition] = payout::json(current);
+        let per_uid = extensions.records_per_uid;
 
         let moments = timetable(manifest).into_iter().map(|moment| MomentJson {
             name: moment.name,
@@ -92,7 +80,7 @@ impl<'a> ManifestJson<'a> {
         });
         let accounts = manifest.accounts.iter().map(|(coldkey, balance)| AccountJson {
             coldkey: coldkey.to_string(),
-            balance_rao: RaoJson(*balance),
+            balance_rao: Amount(balance.get()),
         });
 
         Self {
@@ -103,43 +91,38 @@ impl<'a> ManifestJson<'a> {
             epoch_ms: manifest.epoch_ms,
             phases: PhasesJson::new(&manifest.phases),
             timetable: moments.collect(),
-            task: task::task_json(&manifest.task),
-            round: task::round_json(manifest),
+            task: task::TaskJson::new(&manifest.task),
+            round: task::RoundJson::new(manifest),
             hyperparameters: HyperparametersJson::new(&manifest.hyperparameters),
             rules: extensions.rules.number(),
             parameters: fields::parameters_json(&current.manifest),
             periods: periods::json(current),
             fixed: fields::fixed(manifest).into_iter().collect(),
             marking: marking::json(current),
-            payout,
-            records,
-            competition,
+            payout: extensions.payout.map(PayoutRule::from),
+            records: (per_uid > 0).then_some(RecordsJson { per_uid }),
+            competition: extensions.competition.map(|table| CompetitionRule::new(&table, 0)),
             win_time: win_time::json(&current.manifest),
             weights: WeightsJson { external: extensions.external_weights },
             links: LinksJson { enabled: extensions.links },
-            committee_rules,
-            rewards,
-            serving: serving::json(current),
+            committee_rules: CommitteeRulesJson {
+                absence_epochs: extensions.committee.absence_epochs,
+                entry_limit: extensions.committee.entry_limit,
+                approval: extensions.committee.approval,
+            },
+            rewards: lifecycle::rewards_json(current),
+            serving: ServingJson { least_stake_millionths: extensions.least_stake },
             participants: participants.collect(),
             accounts: accounts.collect(),
             owner: manifest.owner.map(|owner| owner.to_string()),
             parent: manifest.parent.map(|parent| parent.to_hex()),
-            relaunch: relaunch::show_json(manifest),
+            relaunch: SuccessionJson::new(manifest),
             registry: RegistryJson::new(manifest),
             committee: CommitteeJson::new(committee),
             warnings: [show::large_holders(committee), safety::warnings(manifest, current)]
                 .concat(),
             tracks: tracks.0.iter().map(TrackRule::from).collect(),
         }
-    }
-}
-
-/// An amount, which is a number if JavaScript can read it exactly, and otherwise a string.
-struct RaoJson(Rao);
-
-impl Serialize for RaoJson {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        output::rao_json(self.0).serialize(serializer)
     }
 }
 
@@ -180,7 +163,7 @@ struct MomentJson {
 
 #[derive(Serialize)]
 struct HyperparametersJson {
-    emission: RaoJson,
+    emission: Amount,
     kappa: u16,
     yuma3_enabled: bool,
     liquid_alpha_enabled: bool,
@@ -191,7 +174,7 @@ struct HyperparametersJson {
     bonds_moving_avg: u64,
     bonds_penalty: u16,
     activity_cutoff: u64,
-    stake_threshold: RaoJson,
+    stake_threshold: Amount,
     max_validators: u16,
     max_allowed_uids: u16,
     min_allowed_weights: u16,
@@ -201,13 +184,13 @@ struct HyperparametersJson {
     max_registrations_per_epoch: u16,
     min_difficulty: u64,
     max_difficulty: u64,
-    min_balance: RaoJson,
+    min_balance: Amount,
     reveal_grace: u16,
     weights_rate_limit: u64,
     immunity_period: u64,
     min_non_immune_uids: u16,
-    min_burn: RaoJson,
-    max_burn: RaoJson,
+    min_burn: Amount,
+    max_burn: Amount,
     unbonding_epochs: u64,
     slash_fraction: u16,
     revision_delay: u64,
@@ -216,7 +199,7 @@ struct HyperparametersJson {
 impl HyperparametersJson {
     fn new(values: &Hyperparameters) -> Self {
         Self {
-            emission: RaoJson(values.emission),
+            emission: Amount(values.emission.get()),
             kappa: values.kappa,
             yuma3_enabled: values.yuma3_enabled,
             liquid_alpha_enabled: values.liquid_alpha_enabled,
@@ -229,7 +212,7 @@ impl HyperparametersJson {
             bonds_moving_avg: values.bonds_moving_avg,
             bonds_penalty: values.bonds_penalty,
             activity_cutoff: values.activity_cutoff,
-            stake_threshold: RaoJson(values.stake_threshold),
+            stake_threshold: Amount(values.stake_threshold.get()),
             max_validators: values.max_validators,
             max_allowed_uids: values.max_allowed_uids,
             min_allowed_weights: values.min_allowed_weights,
@@ -239,18 +222,35 @@ impl HyperparametersJson {
             max_registrations_per_epoch: values.max_registrations_per_epoch,
             min_difficulty: values.min_difficulty,
             max_difficulty: values.max_difficulty,
-            min_balance: RaoJson(values.min_balance),
+            min_balance: Amount(values.min_balance.get()),
             reveal_grace: values.reveal_grace,
             weights_rate_limit: values.weights_rate_limit,
             immunity_period: values.immunity_period,
             min_non_immune_uids: values.min_non_immune_uids,
-            min_burn: RaoJson(values.min_burn),
-            max_burn: RaoJson(values.max_burn),
+            min_burn: Amount(values.min_burn.get()),
+            max_burn: Amount(values.max_burn.get()),
             unbonding_epochs: values.unbonding_epochs,
             slash_fraction: values.slash_fraction,
             revision_delay: values.revision_delay,
         }
     }
+}
+
+#[derive(Serialize)]
+struct RecordsJson {
+    per_uid: u16,
+}
+
+#[derive(Serialize)]
+struct CommitteeRulesJson {
+    absence_epochs: u32,
+    entry_limit: bool,
+    approval: bool,
+}
+
+#[derive(Serialize)]
+struct ServingJson {
+    least_stake_millionths: u32,
 }
 
 #[derive(Serialize)]
@@ -271,7 +271,7 @@ pub(super) struct ParticipantJson<'a> {
     role: &'static str,
     hotkey: String,
     coldkey: String,
-    stake_rao: RaoJson,
+    stake_rao: Amount,
     seed_tail: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     track: Option<&'a str>,
@@ -288,7 +288,7 @@ impl<'a> ParticipantJson<'a> {
             role: participant.role.name(),
             hotkey: participant.hotkey.to_string(),
             coldkey: participant.coldkey.to_string(),
-            stake_rao: RaoJson(participant.stake),
+            stake_rao: Amount(participant.stake.get()),
             seed_tail: participant.seed_tail.map(|tail| tail.to_hex()),
             track,
         }
@@ -299,7 +299,7 @@ impl<'a> ParticipantJson<'a> {
 #[derive(Serialize)]
 struct AccountJson {
     coldkey: String,
-    balance_rao: RaoJson,
+    balance_rao: Amount,
 }
 
 /// The external registry that the subnet follows.
@@ -326,9 +326,9 @@ impl RegistryJson {
 /// The stake, and the fewest coldkeys, that can certify an epoch or halt the subnet.
 #[derive(Serialize)]
 struct CommitteeJson {
-    stake_rao: RaoJson,
-    to_certify_rao: RaoJson,
-    to_halt_rao: RaoJson,
+    stake_rao: Amount,
+    to_certify_rao: Amount,
+    to_halt_rao: Amount,
     fewest_to_certify: usize,
     fewest_to_halt: usize,
 }
@@ -336,9 +336,9 @@ struct CommitteeJson {
 impl CommitteeJson {
     fn new(committee: &Committee) -> Self {
         Self {
-            stake_rao: RaoJson(committee.total()),
-            to_certify_rao: RaoJson(committee.to_certify()),
-            to_halt_rao: RaoJson(committee.to_halt()),
+            stake_rao: Amount(committee.total().get()),
+            to_certify_rao: Amount(committee.to_certify().get()),
+            to_halt_rao: Amount(committee.to_halt().get()),
             fewest_to_certify: committee.fewest_holding(committee.to_certify()),
             fewest_to_halt: committee.fewest_holding(committee.to_halt()),
         }

@@ -14,7 +14,7 @@ use clap::{Args, Subcommand, ValueEnum};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::{GenesisParticipant, Hotkey, Rao, Role};
-use serde_json::json;
+use serde::Serialize;
 
 use self::json::ParticipantJson;
 use super::common::address;
@@ -226,11 +226,15 @@ pub(crate) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure
 fn id(global: &Global, args: &FileArgs) -> Result<(), Failure> {
     let id = manifest::load(&args.file)?.subnet_id();
     if global.json {
-        return output::print_json(
-            &json!({"schema": "ganglion/subnet-id/1", "subnet": id.to_hex()}),
-        );
+        let report = IdJson { subnet: id.to_hex() };
+        return output::print_json(&output::tagged("ganglion/subnet-id/1", report));
     }
     output::print(&format!("{id}\n"))
+}
+
+#[derive(Serialize)]
+struct IdJson {
+    subnet: String,
 }
 
 fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
@@ -267,13 +271,19 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
     };
 
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/participant/1",
-            "participant": ParticipantJson::new(None, &participant, args.track.as_deref()),
-        }));
+        let participant = ParticipantJson::new(None, &participant, args.track.as_deref());
+        return output::print_json(&output::tagged(
+            "ganglion/participant/1",
+            EntryJson { participant },
+        ));
     }
     let genesis = Genesis { participants: vec![participant], accounts: Vec::new() };
     let mut text = manifest::render_genesis(&genesis);
     text.extend(args.track.iter().map(|name| format!("track = \"{name}\"\n")));
     output::print(text.trim_start())
+}
+
+#[derive(Serialize)]
+struct EntryJson<'a> {
+    participant: ParticipantJson<'a>,
 }

@@ -8,32 +8,14 @@ use ganglion_base::files::Access;
 use ganglion_config::manifest::parse_participants;
 use ganglion_testnet::spec::{Flags, Spec};
 use ganglion_types::{GenesisTracks, Manifest};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::steps::project::tested::{self, Tested};
 use crate::cli::steps::subnet::drafting::{NewArgs, build};
-use crate::cli::steps::subnet::{genesis_keys, safety};
+use crate::cli::steps::subnet::{genesis_keys, safety, tracks};
+use crate::cli::steps::voting::task_params;
 use crate::cli::{Global, output};
 use crate::manifest::{self, Genesis, ManifestError};
-
-fn new_genesis(
-    args: &NewArgs,
-    base: Option<&Manifest>,
-) -> Result<(Genesis, GenesisTracks), Failure> {
-    let tested = base.map_or_default(|base| base.extensions.tracks.tracks.clone());
-    let least_score = base.map_or(0, |base| base.hyperparameters.extensions.rewards.least_score);
-    let tracks = crate::cli::steps::subnet::tracks::changed(tested, &args.tracks, least_score)?;
-    let mut tracks = GenesisTracks { tracks, ..GenesisTracks::default() };
-
-    let mut genesis = Genesis::default();
-    for path in &args.participants {
-        let more = read_participants(path, &mut tracks)?;
-        genesis.participants.extend(more.participants);
-        genesis.accounts.extend(more.accounts);
-    }
-    genesis.accounts.sort_by_key(|account| account.0);
-    Ok((genesis, tracks))
-}
 
 pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
     let load = |file: &Path| -> Result<Tested, Failure> {
@@ -59,10 +41,43 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
 
     if let Some((dir, params)) = args.package.zip(manifest.task.params.as_ref()) {
         let tracks = &manifest.extensions.tracks.tracks;
-        crate::cli::steps::voting::task_params::warn_of_untested(&dir, params, tracks, "launch");
+        task_params::warn_of_untested(&dir, params, tracks, "launch");
     }
     safety::note(&manifest, "");
     Ok(())
+}
+
+fn new_genesis(
+    args: &NewArgs,
+    base: Option<&Manifest>,
+) -> Result<(Genesis, GenesisTracks), Failure> {
+    let tested = base.map_or_default(|base| base.extensions.tracks.tracks.clone());
+    let least_score = base.map_or(0, |base| base.hyperparameters.extensions.rewards.least_score);
+    let tracks = tracks::changed(tested, &args.tracks, least_score)?;
+    let mut tracks = GenesisTracks { tracks, ..GenesisTracks::default() };
+
+    let mut genesis = Genesis::default();
+    for path in &args.participants {
+        let more = read_participants(path, &mut tracks)?;
+        genesis.participants.extend(more.participants);
+        genesis.accounts.extend(more.accounts);
+    }
+    genesis.accounts.sort_by_key(|account| account.0);
+    Ok((genesis, tracks))
+}
+
+/// Reads a participants file. An empty one is rejected, because it usually means that
+/// `subnet entry > FILE` failed.
+fn read_participants(path: &Path, tracks: &mut GenesisTracks) -> Result<Genesis, Failure> {
+    let text =
+        ganglion_base::files::read_text(path, manifest::BYTES_MAX).map_err(ManifestError::from)?;
+    let genesis = parse_participants(&path.display().to_string(), &text, tracks)?;
+    if genesis == Genesis::default() {
+        let message = format!("{} contains no participants or accounts", path.display());
+        return Err(Failure::input(Code::FILE_RULES, message)
+            .with_hint("Write it with `ganglion subnet entry`."));
+    }
+    Ok(genesis)
 }
 
 fn write(
@@ -89,12 +104,14 @@ fn report_written(
     shown: &str,
     text: &str,
 ) -> Result<(), Failure> {
+    let print_json = |subnet| {
+        output::print_json(&output::tagged(
+            "ganglion/manifest-file/1",
+            FileJson { path: shown, subnet },
+        ))
+    };
     match manifest::parse(shown, text) {
-        Ok(manifest) if global.json => output::print_json(&json!({
-            "schema": "ganglion/manifest-file/1",
-            "path": shown,
-            "subnet": manifest.subnet_id().to_hex(),
-        })),
+        Ok(manifest) if global.json => print_json(Some(manifest.subnet_id().to_hex())),
         Ok(manifest) => output::print(&format!("{shown}\n{}\n", manifest.subnet_id())),
         Err(_) if manifest.participants.is_empty() => {
             output::note(&format!("Wrote {shown}; it has no participants yet."));
@@ -104,8 +121,7 @@ fn report_written(
                 ganglion_base::files::shell_word(shown)
             ));
             // Without participants the manifest is invalid, so it has no id.
-            let file = json!({"schema": "ganglion/manifest-file/1", "path": shown, "subnet": null});
-            if global.json { output::print_json(&file) } else { Ok(()) }
+            if global.json { print_json(None) } else { Ok(()) }
         }
         Err(problems) => {
             output::note(&format!("Wrote {shown}; it needs editing:"));
@@ -114,25 +130,22 @@ fn report_written(
     }
 }
 
-/// Reads a participants file. An empty one is rejected, because it usually means that
-/// `subnet entry > FILE` failed.
-fn read_participants(path: &Path, tracks: &mut GenesisTracks) -> Result<Genesis, Failure> {
-    let text =
-        ganglion_base::files::read_text(path, manifest::BYTES_MAX).map_err(ManifestError::from)?;
-    let genesis = parse_participants(&path.display().to_string(), &text, tracks)?;
-    if genesis == Genesis::default() {
-        let message = format!("{} contains no participants or accounts", path.display());
-        return Err(Failure::input(Code::FILE_RULES, message)
-            .with_hint("Write it with `ganglion subnet entry`."));
-    }
-    Ok(genesis)
+#[derive(Serialize)]
+struct FileJson<'a> {
+    path: &'a str,
+    subnet: Option<String>,
 }
 
 fn print_manifest(global: &Global, text: &str) -> Result<(), Failure> {
     if global.json {
-        return output::print_json(&json!({"schema": "ganglion/manifest-text/1", "text": text}));
+        return output::print_json(&output::tagged("ganglion/manifest-text/1", TextJson { text }));
     }
     output::print(text)
+}
+
+#[derive(Serialize)]
+struct TextJson<'a> {
+    text: &'a str,
 }
 
 fn file_name(name: &str) -> String {

@@ -9,17 +9,16 @@ use ganglion_base::text::line;
 use ganglion_config::{TrackChanges, parameters};
 use ganglion_consensus::ledger::{OWNER_DELAY, closes_registration};
 use ganglion_types::{Change, Epoch, Operation, Parameter, ParameterClass};
-use serde_json::json;
 
 use crate::cli::common::tables::units;
 use crate::cli::steps::project::fork_trial::require_forks;
 use crate::cli::steps::project::joined::Joined;
-use crate::cli::steps::signing::balances;
-use crate::cli::steps::subnet::{heats, marking, payout, tracks};
-use crate::cli::steps::voting::consequences;
-use crate::cli::steps::voting::sending::{RULES, send_approval, send_proposal};
+use crate::cli::steps::signing::summary::{Detail, Summary};
+use crate::cli::steps::subnet::{heats, marking, payout, registry, tracks};
+use crate::cli::steps::voting::sending::{send_approval, send_proposal};
 use crate::cli::steps::voting::task_params::TaskParamsArgs;
 use crate::cli::steps::voting::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
+use crate::cli::steps::voting::{consequences, upgrade};
 use crate::cli::{Global, output};
 
 /// Maximum number of other voters that a note lists.
@@ -101,7 +100,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
         .collect();
     output::note(&approval_note(&names, &voter, owner_decides, has_leader_rule));
 
-    for change in changes.iter().filter(|change| change.parameter == RULES.number) {
+    for change in changes.iter().filter(|change| change.parameter == consequences::RULES.number) {
         require_forks(global, &args.sign.sign.send.api, change.value)?;
     }
 
@@ -141,13 +140,13 @@ fn check_changes(
     consequences::suggest_safer_values(&sender.client, now, changes);
     marking::warn_of_revision(now, changes);
     consequences::note_durations(now, changes);
-    crate::cli::steps::subnet::registry::warn_of_revision(&voter.report, changes);
+    registry::warn_of_revision(&voter.report, changes);
     Ok(())
 }
 
 pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
     let voter = Voter::new(global, &args.sign)?;
-    crate::cli::steps::voting::upgrade::show_to_voter(&voter, args.id)?;
+    upgrade::show_to_voter(&voter, args.id)?;
     if let Some(changes) = tracks::pending(&voter.sender.client, &voter.report, args.id)? {
         output::note(&format!("Tracks:\n{}", changes.trim_end()));
     }
@@ -158,11 +157,7 @@ pub(crate) fn withdraw(global: &Global, args: &PendingArgs) -> Result<(), Failur
     let voter = Voter::new(global, &args.sign)?;
     let operation = Operation::Withdraw { revision: args.id };
     voter.send(operation, |_| {
-        Ok(balances::summary(
-            format!("Revision {} is withdrawn.", args.id),
-            "withdrawn",
-            json!(args.id),
-        ))
+        Ok(Summary::new(format!("Revision {} is withdrawn.", args.id), Detail::Withdrawn(args.id)))
     })
 }
 

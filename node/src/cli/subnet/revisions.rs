@@ -16,8 +16,8 @@ use crate::cli::common::tables::{Rows, units};
 use crate::cli::steps::subnet::fields::with_duration;
 use crate::cli::steps::subnet::tracks;
 use crate::cli::steps::voting::revisions::{changes, support};
-use crate::cli::steps::voting::task_params;
 use crate::cli::steps::voting::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
+use crate::cli::steps::voting::{revisions, task_params};
 use crate::cli::{Global, output};
 
 /// Show a running subnet's parameters.
@@ -89,8 +89,7 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
         text.push_str("No revisions are pending.\n");
     }
     if let Some(last) = &report.last_upgrade {
-        let _ =
-            writeln!(text, "{}", crate::cli::steps::voting::revisions::last_upgrade(last, clock));
+        let _ = writeln!(text, "{}", revisions::last_upgrade(last, clock));
     }
 
     let owner = report.owner.as_ref().map_or_else(

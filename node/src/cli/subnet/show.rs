@@ -7,12 +7,13 @@ use ganglion_base::exit::Failure;
 use ganglion_config::manifest::table_values;
 use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 
-use super::json::manifest_json;
-use super::{ShowArgs, relaunch};
+use super::ShowArgs;
+use super::json::ManifestJson;
+use crate::cli::steps::joining::setup;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::steps::subnet::model::Model;
 use crate::cli::steps::subnet::{
-    fields, lifecycle, marking, payout, periods, safety, serving, task,
+    fields, lifecycle, marking, payout, periods, safety, serving, succession, task, tracks,
 };
 use crate::cli::{Global, output};
 use crate::manifest::{Committee, timetable};
@@ -25,23 +26,20 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         Failure::input(Code::USAGE, "no subnet was named")
             .with_hint("Give a manifest's file, an invitation, or a local node with --node.")
     })?;
-    let manifest = crate::cli::steps::joining::setup::manifest_in(&given)?;
+    let manifest = setup::manifest_in(&given)?;
     let committee = Committee::at_genesis(&manifest);
     let current = Current::of(global, &args.api, &manifest)?;
     let when = current.when();
     if global.json {
         safety::note_verdict(&current, &when, safety::Audience::Validators);
-        return output::print_json(&manifest_json(&manifest, &committee, &current));
+        return output::print_json(&ManifestJson::new(&manifest, &committee, &current));
     }
 
     let mut text = String::new();
     show_head(&mut text, &manifest);
     show_times(&mut text, &manifest);
     task::show(&mut text, &manifest);
-    text += &crate::cli::steps::subnet::tracks::section(
-        &current.manifest.extensions.tracks.tracks,
-        &current.when(),
-    );
+    text += &tracks::section(&current.manifest.extensions.tracks.tracks, &current.when());
     show_committee(&mut text, &manifest, &committee);
     show_rules(&mut text, &manifest);
     marking::show(&mut text, &current);
@@ -77,7 +75,7 @@ fn show_head(text: &mut String, manifest: &Manifest) {
     if let Some(parent) = manifest.parent {
         let _ = writeln!(text, "restarts   from cut {parent}");
     }
-    relaunch::show(text, manifest);
+    succession::show(text, manifest);
     if let Some(source) = manifest.registry {
         let limit = manifest.hyperparameters.registry_limit();
         let _ = writeln!(text, "registry   netuid {}, at most {limit} uids", source.netuid);

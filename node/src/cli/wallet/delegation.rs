@@ -3,14 +3,13 @@
 use clap::{Arg, Args};
 use ganglion_base::exit::Failure;
 use ganglion_types::{Operation, Rao};
-use serde_json::json;
 
 use crate::cli::Global;
 use crate::cli::common::address::own_hotkey;
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::describe::percent;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
 use crate::cli::steps::signing::staking::StakeMove;
+use crate::cli::steps::signing::summary::{Detail, Summary};
 
 /// Delegate stake to a validator.
 #[derive(Debug, Args)]
@@ -84,7 +83,7 @@ pub(crate) fn take(global: &Global, args: &TakeArgs) -> Result<(), Failure> {
     sender.send(&signer, operation, |_| {
         let text =
             format!("The validator's owner keeps {} from the next epoch on.", percent(args.take));
-        Ok(balances::summary(text, "take", json!(args.take)))
+        Ok(Summary::new(text, Detail::Take(args.take)))
     })
 }
 

@@ -4,7 +4,6 @@ use clap::Args;
 use ganglion_api::states::NodeRole;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Operation, Role};
-use serde_json::json;
 
 use crate::cli::Global;
 use crate::cli::common::address::given_or_only;
@@ -12,6 +11,7 @@ use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::lead_warning::LeadArgs;
 use crate::cli::steps::signing::role::{self, RoleFlag, SeedArgs};
 use crate::cli::steps::signing::sending::{SendArgs, Sender};
+use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::keys::{KeyKind, KeyPair};
 
 /// Change a hotkey's role, or give a validator a new task-seed chain.
@@ -80,7 +80,7 @@ pub(crate) fn serve(global: &Global, args: &ServeArgs) -> Result<(), Failure> {
             }
             Role::Miner => "The miner can answer tasks from the next epoch on.",
         };
-        Ok(balances::summary(next, "role", json!(role.name())))
+        Ok(Summary::new(next, Detail::Role(role.name())))
     })
 }
 

@@ -1,4 +1,4 @@
-//! Commands that sign operations with a coldkey or hotkey, and the steps that they share.
+//! Commands that sign operations with a coldkey or hotkey, or show what it holds.
 
 pub(crate) mod delegation;
 pub(crate) mod funds;

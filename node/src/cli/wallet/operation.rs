@@ -11,13 +11,14 @@ use ganglion_wallet::check;
 use ganglion_wallet::journal::{Entry, Journal};
 use ganglion_wallet::signed::Signed;
 use ganglion_wallet::tracker::{Resolution, Tracker, executed, is_unexecuted};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::api::types::{OpStatus, Status};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::steps::signing::describe::operation_text;
 use crate::cli::steps::signing::lead_warning::{self, LeadArgs};
+use crate::cli::steps::signing::sending::{Terminal, json_text};
 use crate::cli::{Global, output};
 
 /// Show whether a signed operation (a transaction) took effect.
@@ -55,11 +56,7 @@ fn parse_id(id: &str) -> Result<ItemId, &'static str> {
 
 pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> {
     let id = args.id.to_hex();
-    let recorded = Journal::find(
-        &global.home(),
-        &id,
-        &crate::cli::steps::signing::sending::Terminal::of(global),
-    );
+    let recorded = Journal::find(&global.home(), &id, &Terminal::of(global));
     if args.forget {
         return forget(global, &id, recorded.and_then(|(_, _, entry)| entry));
     }
@@ -95,17 +92,24 @@ pub(crate) fn run(global: &Global, args: &OperationArgs) -> Result<(), Failure> 
 fn resend(global: &Global, mut tracker: Tracker<'_>) -> Result<(), Failure> {
     let resolution = tracker.follow(true, true)?;
     let op = tracker.signed.status(tracker.client)?;
-    let report = describe(global, &op, Some(&tracker.signed));
+    let report = describe(global, &op, Some(&tracker.signed))?;
     tracker.close(&resolution, &report)
 }
 
 fn forget(global: &Global, id: &str, entry: Option<Entry>) -> Result<(), Failure> {
     entry.ok_or_else(|| not_recorded(id))?.remove();
     if global.json {
-        let schema = "ganglion/operation-forgotten/1";
-        return output::print_json(&json!({"schema": schema, "id": id}));
+        return output::print_json(&output::tagged(
+            "ganglion/operation-forgotten/1",
+            ForgottenJson { id },
+        ));
     }
     output::print(&format!("Deleted the record of operation {id}.\n"))
+}
+
+#[derive(Serialize)]
+struct ForgottenJson<'a> {
+    id: &'a str,
 }
 
 fn not_recorded(id: &str) -> Failure {
@@ -121,7 +125,7 @@ fn report(
     signed: Option<&Signed>,
     entry: Option<Entry>,
 ) -> Result<(), Failure> {
-    output::print(&describe(global, op, signed))?;
+    output::print(&describe(global, op, signed)?)?;
 
     let id = &op.id;
     let no_effect =
@@ -158,19 +162,15 @@ fn report(
     verdict
 }
 
-fn describe(global: &Global, op: &OpStatus, signed: Option<&Signed>) -> String {
+fn describe(global: &Global, op: &OpStatus, signed: Option<&Signed>) -> Result<String, Failure> {
     if global.json {
-        let record = json!({
-            "schema": "ganglion/operation-status/1",
-            "id": op.id,
-            "state": op.state,
-            "epoch": op.epoch,
-            "outcome": op.outcome,
-            "operation": signed.map(|signed| signed.op.operation.name()),
-            "nonce": signed.map(|signed| signed.op.nonce),
-            "valid_until": signed.map(|signed| signed.op.valid_until.get()),
-        });
-        return format!("{}\n", text::json(&format!("{record:#}")));
+        let report = StatusJson {
+            op,
+            operation: signed.map(|signed| signed.op.operation.name()),
+            nonce: signed.map(|signed| signed.op.nonce),
+            valid_until: signed.map(|signed| signed.op.valid_until.get()),
+        };
+        return json_text(&output::tagged("ganglion/operation-status/1", report));
     }
 
     let state = match &op.state {
@@ -189,5 +189,14 @@ fn describe(global: &Global, op: &OpStatus, signed: Option<&Signed>) -> String {
     let line = |(name, value): (&str, Option<String>)| {
         Some(format!("{name:<13}{}\n", text::line(&value?)))
     };
-    lines.into_iter().filter_map(line).collect()
+    Ok(lines.into_iter().filter_map(line).collect())
+}
+
+#[derive(Serialize)]
+struct StatusJson<'a> {
+    #[serde(flatten)]
+    op: &'a OpStatus,
+    operation: Option<&'static str>,
+    nonce: Option<u64>,
+    valid_until: Option<u64>,
 }

@@ -75,29 +75,3 @@ pub(crate) fn run(global: &Global, args: &PayeeArgs) -> Result<(), Failure> {
         || format!("{coldkey} has no payout address. Set one with `ganglion payee ADDRESS`.");
     print(global, &notes, &lines.unwrap_or_else(none))
 }
-
-#[cfg(test)]
-mod tests {
-
-    use crate::cli::steps::prizes::payee::superseding;
-    use crate::keys::KeyPair;
-    use ganglion_chain::prize::{Account, Note};
-
-    #[test]
-    fn an_account_that_was_replaced_on_one_chain_is_not_signed_for_another() {
-        let pair = KeyPair::from_seed(&[1; 32]);
-        let stolen = Account::checked("0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266").unwrap();
-        let safe = Account::checked("0x70997970C51812dc3A010C7d01b50e0d17dc79C8").unwrap();
-        let notes = [
-            Note::sign(pair.signing_key(), 1, stolen, 5),
-            Note::sign(pair.signing_key(), 2, safe, 6),
-        ];
-        let later =
-            |wanted| superseding(notes.iter(), &pair.coldkey(), wanted).map(|it| it.account);
-
-        assert_eq!([later((2, stolen)), later((3, stolen))], [Some(safe); 2]);
-        assert_eq!([later((1, stolen)), later((2, safe)), later((3, safe))], [None; 3]);
-        let other = KeyPair::from_seed(&[2; 32]).coldkey();
-        assert!(superseding(notes.iter(), &other, (2, stolen)).is_none());
-    }
-}

@@ -2,11 +2,11 @@
 
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
-use ganglion_api::submissions::Records;
+use ganglion_api::submissions::{RecordRow, Records};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::extensions::RECORD_VALUE_BYTES;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::api::Client;
 use crate::cli::common::address::participant;
@@ -113,10 +113,8 @@ fn list(global: &Global, api: &ApiArgs, only: Option<&str>) -> Result<(), Failur
     let Records { epoch, per_uid, records, .. } =
         fetch(&client, only.map(|id| id.to_string()).as_deref())?;
     if global.json {
-        let schema = "ganglion/records/1";
-        return output::print_json(
-            &json!({"schema": schema, "epoch": epoch, "per_uid": per_uid, "records": records}),
-        );
+        let report = RecordsJson { epoch, per_uid, records };
+        return output::print_json(&output::tagged("ganglion/records/1", report));
     }
     if records.is_empty() {
         let reason = if per_uid == 0 { ": the subnet does not allow any" } else { "" };
@@ -135,4 +133,11 @@ fn list(global: &Global, api: &ApiArgs, only: Option<&str>) -> Result<(), Failur
         rows.add(cells.map(Cell::new));
     }
     output::print(&rows.render())
+}
+
+#[derive(Serialize)]
+struct RecordsJson {
+    epoch: u64,
+    per_uid: u16,
+    records: Vec<RecordRow>,
 }

@@ -1,4 +1,4 @@
-//! `ganglion register`.
+//! `ganglion register`: gets a uid for a hotkey, by work or by burning.
 
 use clap::Args;
 use ganglion_base::exit::Failure;

@@ -4,12 +4,11 @@ use clap::Args;
 use ganglion_api::states::NodeRole;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
-use serde_json::json;
 
 use crate::cli::common::api::hotkey;
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::consent::{self, ConsentArgs, Consenter};
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
+use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::{Global, output};
 
 /// Replace a uid's hotkey, keeping its stake, weights and other state.
@@ -75,8 +74,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         if is_validator && !has_key {
             text.push_str(" That node registers a new task-seed chain by itself.");
         }
-        let uid = json!(row.map(|row| row.uid));
-        Ok(balances::summary(text, "uid", uid))
+        Ok(Summary::new(text, Detail::Uid(row.map(|row| row.uid))))
     })
 }
 

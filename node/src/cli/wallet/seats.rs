@@ -1,16 +1,15 @@
-//! `ganglion admit` and `restake`, and the warning about stake that will be refunded.
+//! `ganglion admit` and `restake`: votes on a validator's seat, and what becomes of its rewards.
 
 use clap::{Args, ValueEnum};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
-use serde_json::json;
 
 use crate::api::Client;
 use crate::cli::common::address::own_hotkey;
 use crate::cli::common::api::hotkey;
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
+use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::steps::voting::admission::send_admission;
 use crate::cli::{Global, output};
 
@@ -93,6 +92,6 @@ pub(crate) fn restake(global: &Global, args: &RestakeArgs) -> Result<(), Failure
     sender.send(&signer, Operation::Restake { hotkey, on }, |_| {
         let form = if on { "stake" } else { "balance" };
         let text = format!("From the next epoch on, the validator's pay becomes {form}.");
-        Ok(balances::summary(text, "restakes", json!(on)))
+        Ok(Summary::new(text, Detail::Restakes(on)))
     })
 }

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use ganglion_base::exit::Failure;
+use serde::Serialize;
 
 use crate::cli::steps::registering::track::ensure;
 use crate::cli::steps::signing::lead_warning::LeadArgs;
@@ -39,8 +40,13 @@ pub(crate) fn run(global: &Global, args: &SetTrackArgs) -> Result<(), Failure> {
     }
 
     if global.json {
-        let unchanged = serde_json::json!({"schema": "ganglion/track/1", "track": args.track});
-        return output::print_json(&unchanged);
+        let report = UnchangedJson { track: &args.track };
+        return output::print_json(&output::tagged("ganglion/track/1", report));
     }
     output::print(&format!("The miner is already on the track {}.\n", args.track))
+}
+
+#[derive(Serialize)]
+struct UnchangedJson<'a> {
+    track: &'a str,
 }

@@ -19,6 +19,7 @@ use crate::cli::steps::prizes::pay::Pay;
 use crate::cli::steps::signing::describe::percent;
 use crate::cli::steps::signing::receiver::hotkey_role;
 use crate::cli::steps::subnet::external::units_note;
+use crate::cli::steps::voting::admission;
 use crate::cli::{Global, output};
 use crate::units::show_ms;
 
@@ -71,9 +72,7 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
 
     let pay = Pay::of_coldkey(&client, coldkey);
     if global.json {
-        let mut value = output::to_value(&account)?;
-        pay.add_to(&mut value);
-        return freshness.print_json(&output::tagged("ganglion/wallet/1", value));
+        return freshness.print_json(&output::tagged("ganglion/wallet/1", pay.added_to(&account)));
     }
 
     let account = output::escaped(account)?;
@@ -115,7 +114,7 @@ fn idle_stake(account: &Account, seats: &Seats) -> String {
     let own = account.participants.iter().map(|row| (row.uid, &row.hotkey, row.own_stake()));
     let delegated = account.delegations.iter().map(|row| (row.uid, &row.hotkey, row.amount_rao));
     let warning = |(uid, hotkey, amount): (u16, &String, Amount)| {
-        let why = crate::cli::steps::voting::admission::why_idle(seats, hotkey, 0)?;
+        let why = admission::why_idle(seats, hotkey, 0)?;
         Some(format!(
             "\nWarning: the stake of {} units on uid {uid} earns nothing: {why}.\n",
             units(amount)

@@ -49,19 +49,8 @@ pub(crate) fn names_leader(miner: &str) -> bool {
     miner == "leader" || miner.strip_prefix("leader:").is_some_and(is_record_name)
 }
 
-pub(crate) fn mismatch() -> Failure {
-    Failure::check(
-        Code::SUBMISSION_MISMATCH,
-        "the node sent bytes that do not match the ledger's record",
-    )
-}
-
 /// Asks the node to fetch the submission, and waits until it completes or stalls.
-pub(crate) fn wait_for_node(
-    client: &Client,
-    id: &str,
-    stall_timeout: Duration,
-) -> Result<(), Failure> {
+fn wait_for_node(client: &Client, id: &str, stall_timeout: Duration) -> Result<(), Failure> {
     let mut line = ProgressLine::new();
     let mut max_held = 0;
     let mut progressed = Instant::now();
@@ -84,4 +73,11 @@ pub(crate) fn wait_for_node(
         line.show(&format!("the node is fetching it: {progress}"));
         pause(PAUSE);
     }
+}
+
+fn mismatch() -> Failure {
+    Failure::check(
+        Code::SUBMISSION_MISMATCH,
+        "the node sent bytes that do not match the ledger's record",
+    )
 }

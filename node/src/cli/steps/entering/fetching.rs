@@ -10,9 +10,10 @@ use ganglion_base::pause;
 use ganglion_base::text::line;
 use ganglion_runtime::status::quorum::stake_to_certify;
 use ganglion_wallet::tracker::PAUSE;
+use serde::Serialize;
 
 use super::record::has_heats;
-use super::status::{access, holders, on_track, status_text, to_json};
+use super::status::{SCHEMA, access, holders, on_track, status_text};
 use super::submit::SubmitArgs;
 use super::terms::submission_error;
 use crate::api::Client;
@@ -41,10 +42,6 @@ pub(crate) fn note_record(client: &Client, row: &SubmissionDetail) -> Result<(),
         ));
     }
     Ok(())
-}
-
-fn is_fetched(reports: &SubmissionReports) -> bool {
-    reports.holding_stake_rao.0 >= stake_to_certify(reports.total_stake_rao.0)
 }
 
 /// Polls the validators' reports until a quorum has fetched the submission.
@@ -95,6 +92,10 @@ pub(crate) fn wait(
     }
 }
 
+fn is_fetched(reports: &SubmissionReports) -> bool {
+    reports.holding_stake_rao.0 >= stake_to_certify(reports.total_stake_rao.0)
+}
+
 fn progress(reports: &SubmissionReports) -> String {
     let all = &reports.validators;
     let size = reports.submission.size;
@@ -125,9 +126,8 @@ pub(crate) fn report(
     let row = &reports.submission;
     let may_go_offline = is_fetched(reports);
     if global.json {
-        let mut record = to_json(reports);
-        record["may_go_offline"] = may_go_offline.into();
-        return output::print_json(&record);
+        let report = SubmittedJson { reports, may_go_offline };
+        return output::print_json(&output::tagged(SCHEMA, report));
     }
 
     let clock = EpochClock::now(client)?;
@@ -149,4 +149,11 @@ pub(crate) fn report(
         line(&status_text(row, clock)),
         args.api.flags(global),
     ))
+}
+
+#[derive(Serialize)]
+struct SubmittedJson<'a> {
+    #[serde(flatten)]
+    reports: &'a SubmissionReports,
+    may_go_offline: bool,
 }

@@ -7,13 +7,15 @@ use ganglion_api::states::{EntryStatus, Outlook};
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
 use ganglion_api::{show_capped_lead, show_score, show_true_lead};
 use ganglion_base::text::{counted, line};
-use serde_json::{Value, json};
 
+use super::figures::metrics_text;
 use crate::cli::common::api::short;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::Rows;
-use crate::cli::steps::entering::figures::metrics_text;
 use crate::units::show_bytes;
+
+/// The name of the format in which commands print [`SubmissionReports`].
+pub(crate) const SCHEMA: &str = "ganglion/submission/1";
 
 /// Describes when a submission's heat starts, its place in it or its verdict, and what comes next.
 pub(crate) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
@@ -35,12 +37,6 @@ pub(crate) fn holders(reports: &SubmissionReports) -> String {
     let share = u128::from(reports.holding_stake_rao.0) * 100
         / u128::from(reports.total_stake_rao.0.max(1));
     format!("{count} of {} validators hold it, with {share} % of the stake", all.len())
-}
-
-pub(crate) fn to_json(reports: &SubmissionReports) -> Value {
-    let mut record = json!(reports);
-    record["schema"] = "ganglion/submission/1".into();
-    record
 }
 
 /// Describes whether a submission is private, or when it was released.
@@ -127,7 +123,7 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
 }
 
 /// Describes a place in the queue, a trial or a loss before `rules = 6`.
-pub(crate) fn trial_text(row: &SubmissionDetail, clock: EpochClock) -> String {
+fn trial_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let lead = if row.lead_in_score {
         show_true_lead(row.scores.as_ref(), row.lead_ppm, row.margin_ppm)
     } else {

@@ -1,4 +1,4 @@
-//! `ganglion submit`: enters a file or directory into a competition.
+//! Enters a file or directory into a competition, for `submit` and `join --submit`.
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -12,7 +12,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_types::Hotkey;
 use ganglion_types::submission::{SubmissionIndex, commitment};
-use serde_json::json;
+use serde::Serialize;
 
 use super::fetching;
 use super::preflight::Preflight;
@@ -327,20 +327,31 @@ fn show_plan(
     };
 
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/dry-run/1",
-            "operation": operation,
-            "signer": hotkey.to_string(),
-            "size": index.size(),
-            "content_digest": index.digest().to_hex(),
-            "difficulty": difficulty,
-            "files": listed.files,
-            "left_out": listed.left_out,
-        }));
+        let report = PlanJson {
+            operation,
+            signer: hotkey.to_string(),
+            size: index.size(),
+            content_digest: index.digest().to_hex(),
+            difficulty,
+            files: &listed.files,
+            left_out: &listed.left_out,
+        };
+        return output::print_json(&output::tagged("ganglion/dry-run/1", report));
     }
     output::print(&format!(
         "would sign   {operation}\nas           {hotkey}\nsize         {}\n\
          work         about {difficulty} hashes\nNothing was sent or signed.\n",
         show_bytes(index.size())
     ))
+}
+
+#[derive(Serialize)]
+struct PlanJson<'a> {
+    operation: &'a str,
+    signer: String,
+    size: u64,
+    content_digest: String,
+    difficulty: u64,
+    files: &'a [String],
+    left_out: &'a [String],
 }

@@ -1,4 +1,4 @@
-//! A competition's terms, and the errors of its routes.
+//! Fetches a competition's terms, checks files against its records, and words what can go wrong.
 
 use ganglion_api::submissions::{SubmissionDetail, SubmissionTerms};
 use ganglion_base::diagnostics::Code;
@@ -9,12 +9,12 @@ use ganglion_types::{Digest, Hotkey};
 
 use crate::api::{ApiError, Client};
 
-/// Converts the error of a submission request, mapping HTTP 404 to `NO_SUBMISSION`.
-pub(crate) fn submission_error(error: ApiError) -> Failure {
-    match error.status() {
-        Some(404) => Failure::check(Code::NO_SUBMISSION, error.to_string()),
+/// Fetches the requirements for a new submission. Fails if the subnet is not a competition.
+pub(crate) fn terms(client: &Client) -> Result<SubmissionTerms, Failure> {
+    client.submission_terms().map_err(|error| match error.status() {
+        Some(404) => Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"),
         _ => error.into(),
-    }
+    })
 }
 
 /// Returns whether `index` matches the commitment and size recorded in the ledger.
@@ -23,12 +23,12 @@ pub(crate) fn is_recorded(index: &SubmissionIndex, row: &SubmissionDetail) -> bo
     record.is_some_and(|(author, commitment)| index.matches(&author, &commitment, row.size))
 }
 
-/// Fetches the requirements for a new submission. Fails if the subnet is not a competition.
-pub(crate) fn terms(client: &Client) -> Result<SubmissionTerms, Failure> {
-    client.submission_terms().map_err(|error| match error.status() {
-        Some(404) => Failure::input(Code::RULE_NO_COMPETITION, "the subnet is not a competition"),
+/// Converts the error of a submission request, mapping HTTP 404 to `NO_SUBMISSION`.
+pub(crate) fn submission_error(error: ApiError) -> Failure {
+    match error.status() {
+        Some(404) => Failure::check(Code::NO_SUBMISSION, error.to_string()),
         _ => error.into(),
-    })
+    }
 }
 
 pub(crate) fn archive_failure(error: &ArchiveError) -> Failure {

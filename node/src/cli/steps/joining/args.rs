@@ -8,6 +8,7 @@ use ganglion_config::package::Consent;
 use ganglion_types::{Digest, Rao};
 
 use super::founding::Founding;
+use crate::cli::steps::prizes::payee::Payee;
 use crate::cli::steps::project::declared::consent_of;
 use crate::config::ConfigArgs;
 
@@ -44,7 +45,7 @@ pub(crate) struct JoinArgs {
     pub(crate) coldkey: Option<String>,
     /// EVM account for prizes; `ganglion payee` can change it later
     #[arg(long, value_name = "ADDRESS")]
-    pub(crate) payee: Option<crate::cli::steps::prizes::payee::Payee>,
+    pub(crate) payee: Option<Payee>,
     /// Store a new coldkey unencrypted
     #[arg(long, conflicts_with = "password_file")]
     pub(crate) no_password: bool,

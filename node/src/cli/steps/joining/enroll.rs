@@ -24,6 +24,7 @@ use crate::cli::steps::prizes::payee::remind;
 use crate::cli::steps::project::lineup::require_same_tasks;
 use crate::cli::steps::registering::waiting;
 use crate::cli::steps::subnet::current::Current;
+use crate::cli::steps::subnet::model::Model;
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::config::Config;
@@ -251,9 +252,7 @@ impl Enrollment {
         output::note(
             "\nThis node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
         );
-        crate::cli::steps::subnet::model::Model::all_of(&self.manifest)
-            .first()
-            .inspect(|model| output::note(model.next_step()));
+        Model::all_of(&self.manifest).first().inspect(|model| output::note(model.next_step()));
     }
 
     /// Lists the tracks, and checks a newcomer's choice. Revisions may have changed them, so this

@@ -23,24 +23,6 @@ use crate::node::NodeError;
 /// The mark of a key whose file is about to be written. Its line has not been printed yet.
 const ANNOUNCED: &str = "announced";
 
-fn mark_of(global: &Global, hotkey: &Hotkey) -> PathBuf {
-    global.home().path().join(format!("new-key-{hotkey}"))
-}
-
-fn identity(key_file: &Path) -> Option<String> {
-    let file = key_file.metadata().ok()?;
-    Some(format!("{} {}.{}", file.ino(), file.ctime(), file.ctime_nsec()))
-}
-
-fn read(global: &Global, hotkey: &Hotkey) -> Option<String> {
-    files::read_text(&mark_of(global, hotkey), 256).ok()
-}
-
-fn write(global: &Global, hotkey: &Hotkey, mark: &str) -> Result<(), Failure> {
-    files::create_private_dir(global.home().path())?;
-    Ok(files::write_atomic(&mark_of(global, hotkey), mark.as_bytes(), Access::Shared, true)?)
-}
-
 /// Records that this key is new, before its file is written.
 pub(crate) fn announce(global: &Global, hotkey: &Hotkey) -> Result<(), Failure> {
     write(global, hotkey, ANNOUNCED)
@@ -76,4 +58,22 @@ pub(crate) fn apply_new_key(
             .map_err(NodeError::from)?;
     }
     Ok(())
+}
+
+fn mark_of(global: &Global, hotkey: &Hotkey) -> PathBuf {
+    global.home().path().join(format!("new-key-{hotkey}"))
+}
+
+fn identity(key_file: &Path) -> Option<String> {
+    let file = key_file.metadata().ok()?;
+    Some(format!("{} {}.{}", file.ino(), file.ctime(), file.ctime_nsec()))
+}
+
+fn read(global: &Global, hotkey: &Hotkey) -> Option<String> {
+    files::read_text(&mark_of(global, hotkey), 256).ok()
+}
+
+fn write(global: &Global, hotkey: &Hotkey, mark: &str) -> Result<(), Failure> {
+    files::create_private_dir(global.home().path())?;
+    Ok(files::write_atomic(&mark_of(global, hotkey), mark.as_bytes(), Access::Shared, true)?)
 }

@@ -1,10 +1,5 @@
-//! `ganglion founder` and `launch`: from a project and the founders' lines to a running subnet
-//! (`docs/spec/joining.md`, "Founding").
-//!
-//! ```text
-//! founder ► line ► launch ► invitation ► founder INVITATION
-//! ```
-//! Both end as `join` does, with the settings that a genesis validator needs.
+//! The steps that `founder` and `launch` share: a founder's keys, its confirmation, and the start of
+//! its node (`docs/spec/joining.md`, "Founding").
 
 use std::path::PathBuf;
 
@@ -29,6 +24,7 @@ use crate::api::Client;
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::{address, node_choice, syncing, terminal};
 use crate::cli::steps::project::declared::consent_of;
+use crate::cli::steps::subnet::safety;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
 use crate::doctor::sandbox;
@@ -247,7 +243,7 @@ pub(crate) fn confirm(
     let is_set_up = config.data_dir.join(FILE_NAME).exists();
     let has_founded = is_set_up && nodes::source(&config, "archive") != Source::Default;
     if (has_founded && !args.yes) || (is_set_up && own.is_none()) {
-        crate::cli::steps::subnet::safety::note(manifest, "at genesis");
+        safety::note(manifest, "at genesis");
         return Ok(false);
     }
 

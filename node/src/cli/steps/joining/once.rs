@@ -77,7 +77,7 @@ impl Applied {
 
     fn set(mut self, name: &str, value: String) -> Result<(), Failure> {
         self.values.insert(name.into(), value);
-        let text = serde_json::json!(self.values).to_string();
+        let text = serde_json::to_string(&self.values).map_err(anyhow::Error::new)?;
         Ok(files::write_atomic(&self.path, text.as_bytes(), Access::Shared, true)?)
     }
 }

@@ -15,11 +15,11 @@ use ganglion_runtime::rounds::workers::server_options;
 use ganglion_types::{Manifest, Role};
 use serde_json::Value;
 
+use super::setup;
 use crate::api::types::Metagraph;
 use crate::api::{Client, params_json};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
-use crate::cli::steps::joining::setup;
 use crate::cli::steps::subnet::model::{chosen_track, track_params};
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};

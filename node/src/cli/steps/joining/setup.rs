@@ -1,4 +1,4 @@
-//! `ganglion join`: from an invitation to a running, registered node (`docs/spec/joining.md`).
+//! Leads from an invitation to a running, registered node (`docs/spec/joining.md`).
 //!
 //! ```text
 //! manifest ► keys ► data directory ► run the node
@@ -29,7 +29,8 @@ use super::{first_start, keys, nodes, package, successor, summary};
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::meter::Meter;
 use crate::cli::common::{address, progress, runtime, settings};
-use crate::cli::steps::running::{serve, store};
+use crate::cli::steps::project::declared;
+use crate::cli::steps::running::{serve, service_keys, store};
 use crate::cli::{Global, output};
 use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
 use crate::keys::{KeyKind, KeyPair};
@@ -237,7 +238,7 @@ pub(crate) fn prepare(
     manifest: &Manifest,
 ) -> Result<(KeyPair, Option<Role>), Failure> {
     let config = resolve(global, args)?;
-    let consent = crate::cli::steps::project::declared::consent(args.allow_code)?;
+    let consent = declared::consent(args.allow_code)?;
     let dir = config.data_dir.clone();
     let subnet = manifest.subnet_id();
     let is_new = !dir.join(FILE_NAME).exists();
@@ -310,7 +311,7 @@ pub(crate) fn prepare(
     store::store_settings(global, &args.config)?;
     drop((nodes_lock, lock));
 
-    crate::cli::steps::running::service_keys::offer_key(&args.config, &config);
+    service_keys::offer_key(&args.config, &config);
     if let Some(consent) = consent {
         consent.record(&dir)?;
     }

@@ -6,6 +6,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::invitation::Invitation;
 use ganglion_types::Manifest;
+use serde::Serialize;
 
 use super::args::JoinArgs;
 use super::switching::Plan;
@@ -73,12 +74,16 @@ pub(crate) fn switch(
 
     let is_running = plan.execute()?;
     if is_running && global.json {
-        let subnet = successor.subnet_id().to_hex();
-        let moved =
-            serde_json::json!({"schema": "ganglion/switch/1", "subnet": subnet, "running": true});
-        output::print_json(&moved)?;
+        let report = MovedJson { subnet: successor.subnet_id().to_hex(), running: true };
+        output::print_json(&output::tagged("ganglion/switch/1", report))?;
     } else if is_running {
         output::print(&format!("The running node {} now belongs to the successor.\n", node.name))?;
     }
     Ok(is_running)
+}
+
+#[derive(Serialize)]
+struct MovedJson {
+    subnet: String,
+    running: bool,
 }

@@ -8,7 +8,7 @@ use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_types::{Hotkey, Manifest, Rao, Role, Tracks};
-use serde_json::json;
+use serde::Serialize;
 
 use super::args::JoinArgs;
 use super::keys;
@@ -17,9 +17,11 @@ use crate::api::types::{Metagraph, MetagraphRow, Registration};
 use crate::cli::common::api::short;
 use crate::cli::common::tables::{short_units, units};
 use crate::cli::steps::entering::figures::target_text;
+use crate::cli::steps::prizes::lines;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::steps::subnet::model::Model;
 use crate::cli::steps::subnet::safety::{self, Audience};
+use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::units::{show_ms, show_time};
@@ -130,9 +132,9 @@ pub(super) fn ledger_rows(
     let cost = format!("proof of work of about {hashes} hashes, or {price} units with --burn");
     rows.push(("registration", if registration.allowed { cost } else { "closed".into() }));
 
-    let tracks = crate::cli::steps::subnet::tracks::in_force(client)?;
+    let tracks = tracks::in_force(client)?;
     rows.extend(targets(client, &tracks).map(|target| ("to beat", target)));
-    rows.extend(crate::cli::steps::prizes::lines::lines(client));
+    rows.extend(lines::lines(client));
     let models = Model::all(&report.task, report.task_params.as_ref(), &tracks);
     if models.iter().map(Model::rows).ne(Model::all_of(manifest).iter().map(Model::rows)) {
         rows.push((
@@ -190,25 +192,34 @@ pub(crate) fn print_node(
 ) -> Result<(), Failure> {
     let coldkey = keys::chosen_coldkey(global, args, config)?.map(|coldkey| coldkey.to_string());
     if global.json {
-        let mut report = json!({
-            "schema": "ganglion/join/1",
-            "subnet": manifest.subnet_id().to_hex(),
-            "name": manifest.name,
-            "node": args.config.data_dir.is_none().then_some(&args.config.node),
-            "data_dir": config.data_dir.to_string_lossy(),
-            "hotkey": hotkey.to_string(),
-            "coldkey": coldkey,
-        });
-        if let Some(founding) = &args.founding {
-            report["invitation"] = founding.invitation.as_str().into();
-        }
-        return output::print_json(&report);
+        let report = NodeJson {
+            subnet: manifest.subnet_id().to_hex(),
+            name: &manifest.name,
+            node: args.config.data_dir.is_none().then_some(&args.config.node),
+            data_dir: &config.data_dir.to_string_lossy(),
+            hotkey: hotkey.to_string(),
+            coldkey,
+            invitation: args.founding.as_ref().map(|founding| founding.invitation.as_str()),
+        };
+        return output::print_json(&output::tagged("ganglion/join/1", report));
     }
     let mut rows =
         vec![("data dir", config.data_dir.display().to_string()), ("hotkey", hotkey.to_string())];
     rows.extend(coldkey.map(|coldkey| ("coldkey", coldkey)));
     rows.push(("watch it", format!("ganglion status{}", flags(global, args))));
     output::print(&format!("{}\n", columns(&rows)))
+}
+
+#[derive(Serialize)]
+struct NodeJson<'a> {
+    subnet: String,
+    name: &'a str,
+    node: Option<&'a str>,
+    data_dir: &'a str,
+    hotkey: String,
+    coldkey: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    invitation: Option<&'a str>,
 }
 
 /// Formats the `ganglion transfer` command that funds a coldkey.

@@ -11,14 +11,18 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_consensus::ledger::{State, TrackState};
-use ganglion_types::manifest::Succession;
-use ganglion_types::{Hotkey, Manifest, Rao, Role};
-use serde_json::{Value, json};
+use ganglion_types::{Hotkey, Manifest, Role};
+use serde::Serialize;
 
 use crate::cli::common::meter::Meter;
+use crate::cli::steps::subnet::succession::{self, SuccessionJson, total};
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::units;
+
+/// Time for a node to stop, check the successor and start again.
+const RESTART_WAIT: Duration = Duration::from_secs(120);
+pub(crate) const PAUSE: Duration = Duration::from_millis(200);
 
 /// A verified switch to a successor that has not been executed yet.
 pub(crate) struct Plan<'a> {
@@ -92,6 +96,31 @@ impl<'a> Plan<'a> {
     }
 }
 
+fn wait_until_running(dir: &Path, subnet: &str) -> Result<(), Failure> {
+    let began = Instant::now();
+    while !is_serving(dir, subnet) {
+        if let Some(reason) = handover::rejection(dir) {
+            let reason = reason.lines().next().unwrap_or_default().to_owned();
+            let message = format!("the node stays with the parent: {reason}");
+            return Err(Failure::check(Code::SUCCESSOR_MISMATCH, message));
+        }
+        if began.elapsed() > RESTART_WAIT {
+            let message = "the node has not restarted as the successor's within two minutes";
+            return Err(Failure::environment(Code::SUCCESSOR_MOVE, message).with_hint(
+                "Read the node's log, and restart it with this release: it then completes the move.",
+            ));
+        }
+        pause(PAUSE);
+    }
+    Ok(())
+}
+
+/// Returns whether a node of `subnet` answers in this data directory.
+pub(crate) fn is_serving(dir: &Path, subnet: &str) -> bool {
+    let status = || parent::client(dir).ok()?.status().ok();
+    status().is_some_and(|status| status.subnet == subnet)
+}
+
 /// A successor that has been checked against its parent.
 pub(crate) struct Report<'a> {
     pub(crate) parent: &'a State,
@@ -103,26 +132,29 @@ impl Report<'_> {
     pub(crate) fn print(
         &self,
         global: &Global,
-        schema: &str,
+        schema: &'static str,
         file: &Path,
         footer: &str,
     ) -> Result<(), Failure> {
-        let value = json!({
-            "path": file.to_string_lossy(),
-            "subnet": self.successor.subnet_id().to_hex(),
-            "parent": show_json(self.successor),
-            "accounts": self.parent.totals().len(),
-            "participants": self.successor.participants.len(),
-            "changes": self.changes(),
-            "warnings": self.all_warnings(),
-        });
-        print(global, schema, value, &(self.text() + footer))
+        if !global.json {
+            return output::print(&(self.text() + footer));
+        }
+        let report = ReportJson {
+            path: &file.to_string_lossy(),
+            subnet: self.successor.subnet_id().to_hex(),
+            parent: SuccessionJson::new(self.successor),
+            accounts: self.parent.totals().len(),
+            participants: self.successor.participants.len(),
+            changes: self.changes(),
+            warnings: self.all_warnings(),
+        };
+        output::print_json(&output::tagged(schema, report))
     }
 
     pub(super) fn text(&self) -> String {
         let Self { parent, successor, .. } = self;
         let mut text = format!("successor  {}\n", successor.subnet_id());
-        show(&mut text, successor);
+        succession::show(&mut text, successor);
         let accounts = parent.totals().len();
         let uids = successor.participants.len();
         let _ =
@@ -203,90 +235,13 @@ impl Report<'_> {
     }
 }
 
-pub(crate) fn wait_until_running(dir: &Path, subnet: &str) -> Result<(), Failure> {
-    let began = Instant::now();
-    while !is_serving(dir, subnet) {
-        if let Some(reason) = handover::rejection(dir) {
-            let reason = reason.lines().next().unwrap_or_default().to_owned();
-            let message = format!("the node stays with the parent: {reason}");
-            return Err(Failure::check(Code::SUCCESSOR_MISMATCH, message));
-        }
-        if began.elapsed() > RESTART_WAIT {
-            let message = "the node has not restarted as the successor's within two minutes";
-            return Err(Failure::environment(Code::SUCCESSOR_MOVE, message).with_hint(
-                "Read the node's log, and restart it with this release: it then completes the move.",
-            ));
-        }
-        pause(PAUSE);
-    }
-    Ok(())
-}
-
-pub(crate) fn total(amounts: impl Iterator<Item = Rao>) -> Rao {
-    rao(amounts.map(|amount| u128::from(amount.get())).sum())
-}
-
-/// Time for a node to stop, check the successor and start again.
-pub(crate) const RESTART_WAIT: Duration = Duration::from_secs(120);
-
-pub(crate) const PAUSE: Duration = Duration::from_millis(200);
-
-/// Returns whether a node of `subnet` answers in this data directory.
-pub(crate) fn is_serving(dir: &Path, subnet: &str) -> bool {
-    let status = || parent::client(dir).ok()?.status().ok();
-    status().is_some_and(|status| status.subnet == subnet)
-}
-
-/// Prints `value` with `--json`, and `text` otherwise.
-pub(crate) fn print(
-    global: &Global,
-    schema: &str,
-    mut value: serde_json::Value,
-    text: &str,
-) -> Result<(), Failure> {
-    value["schema"] = json!(schema);
-    if global.json { output::print_json(&value) } else { output::print(text) }
-}
-
-pub(crate) fn rao(amount: u128) -> Rao {
-    // The supply stays below 2^62.
-    Rao::new(u64::try_from(amount).unwrap_or(u64::MAX))
-}
-
-/// Builds the `relaunch` object of `subnet show --json`; null unless the subnet is a successor.
-pub(crate) fn show_json(manifest: &Manifest) -> Value {
-    let Some(succession) = manifest.succession() else { return Value::Null };
-    let mut value = json!({
-        "subnet": succession.subnet.to_hex(),
-        "epoch": succession.epoch.get(),
-        "cut": manifest.parent.map(|cut| cut.to_hex()),
-        "without": succession.without.iter().map(Hotkey::to_string).collect::<Vec<_>>(),
-        "supply_rao": output::rao_json(rao(manifest.genesis_supply())),
-    });
-    for kind in KINDS {
-        value[format!("{kind}_rao")] = output::rao_json(amount_of(succession, kind));
-    }
-    value
-}
-
-/// Adds a successor's lines to the head of `subnet show`.
-pub(crate) fn show(text: &mut String, manifest: &Manifest) {
-    let Some(succession) = manifest.succession() else { return };
-    let _ = writeln!(text, "continues  subnet {}", succession.subnet);
-    let _ = writeln!(text, "           from its epoch {}", succession.epoch);
-    let _ = writeln!(text, "supply     {} units", rao(manifest.genesis_supply()));
-    let parts = KINDS.map(|kind| format!("{} {kind}", amount_of(succession, kind)));
-    let _ = writeln!(text, "           of which {}", parts.join(", "));
-}
-
-pub(crate) const KINDS: [&str; 4] = ["delegated", "entering", "leaving", "unbonding"];
-
-pub(crate) fn amount_of(succession: &Succession, kind: &str) -> Rao {
-    total(
-        succession
-            .amounts
-            .iter()
-            .filter(|entry| entry.kind.name() == kind)
-            .map(|entry| entry.amount),
-    )
+#[derive(Serialize)]
+struct ReportJson<'a> {
+    path: &'a str,
+    subnet: String,
+    parent: Option<SuccessionJson>,
+    accounts: usize,
+    participants: usize,
+    changes: Vec<String>,
+    warnings: Vec<String>,
 }

@@ -8,7 +8,7 @@ use super::payee::reminder_of_node;
 use crate::api::Client;
 
 /// Returns a line for each prize that a node knows of, for `join` and `status`.
-pub(crate) fn lines(client: &crate::api::Client) -> Vec<(&'static str, String)> {
+pub(crate) fn lines(client: &Client) -> Vec<(&'static str, String)> {
     pay::list(client).prizes.iter().flat_map(pay::rows).collect()
 }
 
@@ -17,7 +17,7 @@ pub(crate) fn columns(rows: &[(&str, String)]) -> String {
 }
 
 /// Returns a line for a miner's node that a prize cannot reach.
-pub(crate) fn missing_payee(client: &crate::api::Client) -> Option<(&'static str, String)> {
+pub(crate) fn missing_payee(client: &Client) -> Option<(&'static str, String)> {
     Some(("warning", reminder_of_node(client)?.into()))
 }
 

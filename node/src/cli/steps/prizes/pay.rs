@@ -6,7 +6,7 @@ use std::fmt;
 use ganglion_api::{ApiError, PrizePay, PrizePayReport, PrizeRow, PrizesReport};
 use ganglion_base::text::line;
 use ganglion_chain::prize::Account;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::api::Client;
 
@@ -33,6 +33,7 @@ pub(crate) fn headline(client: &Client) -> String {
 }
 
 /// A miner's pay from each prize.
+#[derive(Default)]
 pub(crate) struct Pay {
     pub(crate) prizes: Vec<PrizePay>,
 }
@@ -55,12 +56,8 @@ impl Pay {
     }
 
     /// Adds the field `prizes` to a command's JSON, unless there are none.
-    pub(crate) fn add_to(&self, record: &mut Value) {
-        if !self.prizes.is_empty()
-            && let Value::Object(fields) = record
-        {
-            fields.insert("prizes".into(), json!(self.prizes));
-        }
+    pub(crate) fn added_to<T>(&self, report: T) -> WithPay<'_, T> {
+        WithPay { report, prizes: &self.prizes }
     }
 
     /// Returns a paragraph for each prize, each after an empty line.
@@ -80,6 +77,14 @@ impl Pay {
         };
         self.prizes.iter().map(paragraph).collect()
     }
+}
+
+#[derive(Serialize)]
+pub(crate) struct WithPay<'a, T> {
+    #[serde(flatten)]
+    report: T,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    prizes: &'a [PrizePay],
 }
 
 /// A prize whose unsettled part a leader would lose with its lead.

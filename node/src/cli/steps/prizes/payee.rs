@@ -8,18 +8,21 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_chain::prize::{Account, Note};
 use ganglion_types::{Coldkey, Operation};
-use serde_json::json;
+use serde::Serialize;
 
 use super::lines::own_coldkey;
 use crate::api::Client;
 use crate::cli::common::address::local_key;
 use crate::cli::common::key_cache;
 use crate::cli::common::password::PasswordArgs;
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::Sender;
+use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::{Global, output};
 use crate::keys::{KeyKind, KeyPair};
 use crate::units::{now_ms, show_time};
+
+/// Four times the pages that a node can have.
+const PAGES_MAX: usize = 160;
 
 /// Where prizes should go.
 #[derive(Clone, Copy, Debug)]
@@ -158,7 +161,7 @@ pub(crate) fn publish(
     if !own.records.iter().any(|it| it.name == Note::RECORD && it.value.as_ref() == Some(&value)) {
         let record = Operation::SetRecord { name: Note::RECORD.into(), value: value.into() };
         sender.send(&signer, record, |_| {
-            Ok(balances::summary(describe(&note), "payee", to_json(&note)))
+            Ok(Summary::new(describe(&note), Detail::Payee(NoteJson::new(&note))))
         })?;
     } else if !sender.is_silent {
         print(global, &[note], &describe(&note))?;
@@ -237,23 +240,59 @@ pub(crate) fn describe(note: &Note) -> String {
     format!("Prizes of {} on chain {} go to {}.", note.coldkey, note.chain_id, note.account)
 }
 
-pub(crate) fn to_json(note: &Note) -> serde_json::Value {
-    json!({
-        "coldkey": note.coldkey.to_string(),
-        "chain_id": note.chain_id,
-        "account": note.account,
-        "signed_at_ms": note.serial,
-        "note": note.to_string(),
-    })
-}
-
 pub(crate) fn print(global: &Global, notes: &[Note], text: &str) -> Result<(), Failure> {
     if global.json {
-        let notes: Vec<_> = notes.iter().map(to_json).collect();
-        return output::print_json(&json!({"schema": "ganglion/payee/1", "notes": notes}));
+        let report = NotesJson { notes: notes.iter().map(NoteJson::new).collect() };
+        return output::print_json(&output::tagged("ganglion/payee/1", report));
     }
     output::print(&format!("{text}\n"))
 }
 
-/// Four times the pages that a node can have.
-const PAGES_MAX: usize = 160;
+#[derive(Serialize)]
+struct NotesJson {
+    notes: Vec<NoteJson>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct NoteJson {
+    coldkey: String,
+    chain_id: u64,
+    account: Account,
+    signed_at_ms: u64,
+    note: String,
+}
+
+impl NoteJson {
+    fn new(note: &Note) -> Self {
+        Self {
+            coldkey: note.coldkey.to_string(),
+            chain_id: note.chain_id,
+            account: note.account,
+            signed_at_ms: note.serial,
+            note: note.to_string(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_account_that_was_replaced_on_one_chain_is_not_signed_for_another() {
+        let pair = KeyPair::from_seed(&[1; 32]);
+        let stolen = Account::checked("0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266").unwrap();
+        let safe = Account::checked("0x70997970C51812dc3A010C7d01b50e0d17dc79C8").unwrap();
+        let notes = [
+            Note::sign(pair.signing_key(), 1, stolen, 5),
+            Note::sign(pair.signing_key(), 2, safe, 6),
+        ];
+        let later =
+            |wanted| superseding(notes.iter(), &pair.coldkey(), wanted).map(|it| it.account);
+
+        assert_eq!([later((2, stolen)), later((3, stolen))], [Some(safe); 2]);
+        assert_eq!([later((1, stolen)), later((2, safe)), later((3, safe))], [None; 3]);
+        let other = KeyPair::from_seed(&[2; 32]).coldkey();
+        assert!(superseding(notes.iter(), &other, (2, stolen)).is_none());
+    }
+}

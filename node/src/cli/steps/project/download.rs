@@ -33,10 +33,7 @@ pub(crate) fn fetch(
 }
 
 /// Downloads the archive's index and verifies it against the package's digest.
-pub(crate) fn index_of(
-    client: &Client,
-    package: &PackageStatus,
-) -> Result<SubmissionIndex, Failure> {
+fn index_of(client: &Client, package: &PackageStatus) -> Result<SubmissionIndex, Failure> {
     if package.state == PackageState::Fetching {
         let why = package.problem.as_ref().map_or_default(|why| format!(": {why}"));
         let message = format!("the node is still fetching the package{why}");
@@ -49,6 +46,6 @@ pub(crate) fn index_of(
     SubmissionIndex::from_bytes(&index).ok().filter(is_right).ok_or_else(mismatch)
 }
 
-pub(crate) fn mismatch() -> Failure {
+fn mismatch() -> Failure {
     Failure::check(Code::PACKAGE_TRANSFER, "the node sent bytes that do not match the digest")
 }

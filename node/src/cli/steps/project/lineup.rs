@@ -30,6 +30,13 @@ use crate::cli::output;
 use crate::cli::steps::subnet::heats;
 use crate::config::Config;
 
+/// A launch has uids for this many miners in any case, since a subnet needs some to compete.
+const LEAST_MINERS: u16 = 8;
+/// After this long, the check before a signature begins no further round.
+const CHECK_TIME: Duration = Duration::from_secs(5);
+/// After this long, it counts a test set from the tasks that it has.
+const COUNT_TIME: Duration = Duration::from_secs(60);
+
 /// Runs every track, and shows the workers' output if that fails.
 pub(crate) async fn play(lineup: &Lineup<'_>) -> Result<Vec<Standings>, Failure> {
     let tails = Arc::new(Tails::default());
@@ -281,13 +288,6 @@ fn warn_of_capacity(rules: &Hyperparameters, tables: &[Standings]) {
         ));
     }
 }
-
-/// A launch has uids for this many miners in any case, since a subnet needs some to compete.
-const LEAST_MINERS: u16 = 8;
-/// After this long, the check before a signature begins no further round.
-const CHECK_TIME: Duration = Duration::from_secs(5);
-/// After this long, it counts a test set from the tasks that it has.
-const COUNT_TIME: Duration = Duration::from_secs(60);
 
 fn note_all(tables: &[Standings]) -> Result<(), Failure> {
     tables.iter().for_each(|table| output::note_table(&text(table)));

@@ -28,7 +28,7 @@ const FILE_BYTES_MAX: u64 = 64 << 10;
 
 /// The hyperparameters that are not taken from the testnet file, because a test wants other values
 /// than a public subnet.
-pub(crate) const PUBLIC_VALUES: [&str; 11] = [
+const PUBLIC_VALUES: [&str; 11] = [
     "emission",
     "min_balance",
     "stake_threshold",
@@ -234,7 +234,7 @@ pub(crate) fn flag(name: &str, value: impl Into<OsString>) -> OsString {
     word
 }
 
-pub(crate) fn usage_error(error: clap::Error) -> Failure {
+fn usage_error(error: clap::Error) -> Failure {
     Failure::input(Code::USAGE, error.to_string().trim_end())
 }
 

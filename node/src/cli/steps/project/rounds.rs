@@ -9,8 +9,8 @@ use ganglion_play::{Plan, Reader};
 use ganglion_testnet::{runner_of, spec, stand_in_of};
 use ganglion_types::{Manifest, Phases, Role};
 
+use super::tested::Tested;
 use crate::cli::output;
-use crate::cli::steps::project::tested::Tested;
 use crate::cli::steps::subnet::task::TaskFlags;
 use crate::cli::steps::subnet::tracks::require_active;
 use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
@@ -122,7 +122,7 @@ impl RoundArgs {
     }
 }
 
-pub(crate) fn take_participants(plan: &mut Plan, manifest: &Manifest, path: &Path) {
+fn take_participants(plan: &mut Plan, manifest: &Manifest, path: &Path) {
     let count = |role| manifest.participants.iter().filter(|it| it.role == role).count();
     plan.validators = at_least_one(count(Role::Validator));
     plan.miners = at_least_one(count(Role::Miner));
@@ -132,7 +132,7 @@ pub(crate) fn take_participants(plan: &mut Plan, manifest: &Manifest, path: &Pat
     }
 }
 
-pub(crate) fn take_nodes(plan: &mut Plan, spec: &spec::Spec) {
+fn take_nodes(plan: &mut Plan, spec: &spec::Spec) {
     let nodes = |role| spec.nodes.iter().filter(move |node| node.role == role);
     plan.validators = at_least_one(nodes(spec::Role::Validator).count());
     plan.miners = at_least_one(nodes(spec::Role::Miner).count());
@@ -163,6 +163,6 @@ pub(crate) fn command_words(flag: &str, line: &str) -> Result<Vec<String>, Failu
     if words.is_empty() { Err(invalid("is empty")) } else { Ok(words) }
 }
 
-pub(crate) fn at_least_one(count: usize) -> u32 {
+fn at_least_one(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX).max(1)
 }

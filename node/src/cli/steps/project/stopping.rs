@@ -6,6 +6,9 @@ use ganglion_base::exit::Failure;
 
 use crate::cli::signals;
 
+/// Time to end the workers after a signal.
+const STOP_GRACE: Duration = Duration::from_secs(2);
+
 /// Runs `check` to completion. On a signal, kills the workers and then exits the process.
 pub(crate) fn until_stopped(
     check: impl Future<Output = Result<(), Failure>>,
@@ -23,6 +26,3 @@ pub(crate) fn until_stopped(
     drop(runtime);
     outcome.unwrap_or_else(|signal| signal.exit())
 }
-
-/// Time to end the workers after a signal.
-pub(super) const STOP_GRACE: Duration = Duration::from_secs(2);

@@ -1,4 +1,4 @@
-//! `ganglion register --burn`: registration paid from the coldkey's balance.
+//! Registers a hotkey by burning units from the coldkey's balance.
 
 use ganglion_base::exit::Failure;
 use ganglion_types::{Operation, Rao, Role};
@@ -7,7 +7,8 @@ use super::register::{RegisterArgs, uid_of};
 use crate::api::types::Registration;
 use crate::cli::common::tables::units;
 use crate::cli::steps::signing::consent::{self, Consenter};
-use crate::cli::steps::signing::sending::{Sender, Summary};
+use crate::cli::steps::signing::sending::Sender;
+use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::steps::signing::{balances, role};
 use crate::cli::{Global, output};
 use crate::keys::KeyPair;
@@ -46,11 +47,10 @@ pub(crate) fn run(
 
     sender.send_sealed(&signer, draft, seal, |sender| {
         let uid = uid_of(&sender.client, &hotkey.to_string())?;
-        let Summary { text, mut json } = balances::of(&sender.client, &signer.coldkey, None)?;
-        json.insert("hotkey".into(), hotkey.to_string().into());
-        json.insert("uid".into(), uid.into());
+        let (text, account) = balances::fetch(&sender.client, &signer.coldkey, None)?;
+        let detail = Detail::Registered { account, hotkey: hotkey.to_string(), uid };
         let uid = uid.map_or_else(|| "a uid".into(), |uid| format!("uid {uid}"));
-        Ok(Summary { text: format!("It holds {uid}. {text}"), json })
+        Ok(Summary::new(format!("It holds {uid}. {text}"), detail))
     })
 }
 

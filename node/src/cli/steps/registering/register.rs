@@ -1,4 +1,4 @@
-//! `ganglion register` by proof of work. [`super::burn`] handles paid registration.
+//! Registers a hotkey by proof of work. [`super::burn`] handles paid registration.
 
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -17,11 +17,11 @@ use ganglion_types::{
 use ganglion_wallet::journal::Journal;
 use ganglion_wallet::signed::Signed;
 use ganglion_wallet::tracker::{Decision, Resolution, Tracker};
-use serde_json::json;
+use serde::Serialize;
 
 use super::burn;
 use crate::api::Client;
-use crate::api::types::Registration;
+use crate::api::types::{Registration, Replaced};
 use crate::cli::common::address::{given_or_only, local_key};
 use crate::cli::common::api::coldkey;
 use crate::cli::common::clock::EpochClock;
@@ -163,9 +163,17 @@ fn work(
         }
         _ => return tracker.close(&resolution, ""),
     };
-    let schema = "ganglion/registration/1";
-    let record = json!({"schema": schema, "id": id, "hotkey": hotkey, "epoch": epoch, "uid": uid});
-    tracker.close(&resolution, &rendered(global, &text, &record))
+    let record =
+        output::tagged("ganglion/registration/1", RegisteredJson { id, hotkey, epoch, uid });
+    tracker.close(&resolution, &rendered(global, &text, &record)?)
+}
+
+#[derive(Serialize)]
+struct RegisteredJson {
+    id: String,
+    hotkey: String,
+    epoch: Option<u64>,
+    uid: Option<u16>,
 }
 
 /// A miner registration for `ganglion submit` that has passed its checks but has no proof of work
@@ -245,14 +253,14 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
     let hotkey = draft.hotkey.to_string();
     let coldkey = draft.coldkey.to_string();
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/dry-run/1",
-            "operation": format!("register a {} by work", draft.role.name()),
-            "signer": hotkey,
-            "coldkey": coldkey,
-            "difficulty": registration.difficulty,
-            "replaces": registration.replaces,
-        }));
+        let report = DryRunJson {
+            operation: format!("register a {} by work", draft.role.name()),
+            signer: hotkey,
+            coldkey,
+            difficulty: registration.difficulty,
+            replaces: registration.replaces.as_ref(),
+        };
+        return output::print_json(&output::tagged("ganglion/dry-run/1", report));
     }
     let replaced = registration.replaces.as_ref().map_or_default(|pruned| {
         format!("replaces     uid {}, {}\n", pruned.uid, line(&pruned.hotkey))
@@ -264,6 +272,15 @@ fn show(global: &Global, registration: &Registration, draft: &Draft) -> Result<(
         draft.role.name(),
         registration.difficulty
     ))
+}
+
+#[derive(Serialize)]
+struct DryRunJson<'a> {
+    operation: String,
+    signer: String,
+    coldkey: String,
+    difficulty: u64,
+    replaces: Option<&'a Replaced>,
 }
 
 fn require_capacity(registration: &Registration) -> Result<(), Failure> {

@@ -5,8 +5,8 @@ use ganglion_types::{Hotkey, Operation};
 use ganglion_wallet::Signer;
 
 use crate::cli::output;
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::Sender;
+use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::steps::subnet::tracks;
 
 /// Moves the signer to a track. Returns `false` if it is there already.
@@ -36,6 +36,6 @@ pub(crate) fn ensure(sender: &Sender<'_>, signer: &Signer, name: &str) -> Result
     }
 
     let operation = Operation::SetTrack { track: name.into() };
-    sender.send(signer, operation, |_| Ok(balances::summary("", "track", name.into())))?;
+    sender.send(signer, operation, |_| Ok(Summary::new("", Detail::Track(name.into()))))?;
     Ok(true)
 }

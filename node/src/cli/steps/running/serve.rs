@@ -1,4 +1,4 @@
-//! `ganglion run`: loads the settings, manifest and hotkey, then runs the node until it is stopped.
+//! Loads the settings, manifest and hotkey, then runs the node until it is stopped.
 
 use std::time::Duration;
 
@@ -14,10 +14,11 @@ use ganglion_subnet::Behaviour;
 use ganglion_testnet::setup::MARKER;
 use ganglion_types::Manifest;
 use ganglion_worker::{provide_sdk, recall_interpreter};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::runtime::runtime;
+use crate::cli::steps::joining::first_start;
 use crate::cli::steps::project::declared::{self, Declared, consent_of};
 use crate::cli::{Global, output, signals};
 use crate::config::{Conduct, Config, ConfigArgs};
@@ -135,7 +136,7 @@ pub(crate) fn serve(
     {
         consent.record(&config.data_dir)?;
     }
-    crate::cli::steps::joining::first_start::forget_new_key(global, &hotkey.hotkey());
+    first_start::forget_new_key(global, &hotkey.hotkey());
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
     ganglion_admin::service::directory::warn_if_elsewhere(&config);
@@ -149,12 +150,12 @@ pub(crate) fn serve(
         tracing::warn!(conduct = ?config.serving.conduct, "this testnet node is configured to cheat users");
     }
 
-    let mut report = json!({
-        "schema": "ganglion/run/1",
-        "data_dir": config.data_dir.to_string_lossy(),
-        "subnet": manifest.subnet_id().to_hex(),
-        "hotkey": hotkey.hotkey().to_string(),
-    });
+    let mut report = StoppedJson {
+        data_dir: config.data_dir.display().to_string(),
+        subnet: manifest.subnet_id().to_hex(),
+        hotkey: hotkey.hotkey().to_string(),
+        signal: None,
+    };
     let settings = config.clone();
     let mut must_restart = false;
     let mut failed = None;
@@ -181,10 +182,18 @@ pub(crate) fn serve(
         return Err(handover::restart());
     }
     if global.json {
-        report["signal"] = stop.received().map(signals::Signal::name).into();
-        output::print_json(&report)?;
+        report.signal = stop.received().map(signals::Signal::name);
+        output::print_json(&output::tagged("ganglion/run/1", report))?;
     }
     Ok(())
+}
+
+#[derive(Serialize)]
+struct StoppedJson {
+    data_dir: String,
+    subnet: String,
+    hotkey: String,
+    signal: Option<&'static str>,
 }
 
 /// Creates the data directory if it is missing. Writes no `node.toml`, because the settings are

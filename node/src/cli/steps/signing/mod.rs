@@ -9,3 +9,4 @@ pub(crate) mod receiver;
 pub(crate) mod role;
 pub(crate) mod sending;
 pub(crate) mod staking;
+pub(crate) mod summary;

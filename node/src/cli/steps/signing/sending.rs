@@ -27,11 +27,12 @@ use ganglion_wallet::nonces::Nonces;
 use ganglion_wallet::signed::Signed;
 use ganglion_wallet::tracker::{Decision, Resolution, Tracker};
 use ganglion_wallet::{Console, Signer, Wallet};
-use serde_json::{Map, Value, json};
+use serde::Serialize;
 
 use super::describe::operation_text;
 use super::hints::{coldkey_as_hotkey, refusal};
 use super::receiver::account;
+use super::summary::{Detail, Summary};
 use crate::api::Client;
 use crate::api::types::{MetagraphRow, OpCheck, Status};
 use crate::cli::common::address::{coldkey_or_default, local_key};
@@ -42,6 +43,7 @@ use crate::cli::common::key_cache;
 use crate::cli::common::password::PasswordArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
+use crate::cli::output::Tagged;
 use crate::cli::{Global, output};
 use crate::keys::{KeyKind, KeyPair};
 
@@ -84,15 +86,6 @@ impl ColdkeyArgs {
     pub(crate) fn coldkey(&self, global: &Global) -> String {
         coldkey_or_default(global, self.coldkey.as_deref())
     }
-}
-
-/// Extra details reported after a successful operation.
-#[derive(Default)]
-pub(crate) struct Summary {
-    /// Sentences appended to the text output.
-    pub(crate) text: String,
-    /// Fields added to the JSON output.
-    pub(crate) json: Map<String, Value>,
 }
 
 /// Sends operations through one node.
@@ -196,7 +189,7 @@ impl<'a> Sender<'a> {
         value: &str,
     ) -> Result<(), Failure> {
         let record = Operation::SetRecord { name: name.into(), value: value.into() };
-        self.send(signer, record, |_| Ok(super::balances::summary("", "name", name.into())))
+        self.send(signer, record, |_| Ok(Summary::new("", Detail::Name(name.into()))))
     }
 
     /// Sends an operation. After the check passes, `seal` receives the decrypted signer and fills
@@ -283,40 +276,40 @@ impl<'a> Sender<'a> {
         let signed = &tracker.signed;
         let (text, record) = match resolution {
             _ if self.is_silent => return tracker.close(resolution, ""),
-            Resolution::Accepted => (signed.id(), record(signed, None, None, Map::new())),
+            Resolution::Accepted => (signed.id(), record(signed, None, None, None)),
             Resolution::Decided(Decision { epoch, outcome })
                 if OutcomeKind::of(outcome) == OutcomeKind::Done =>
             {
-                let Summary { text, json } = after_success(summarise(self)).unwrap_or_default();
+                let Summary { text, detail } = after_success(summarise(self)).unwrap_or_default();
                 let text = format!(
                     "{}: done in epoch {epoch}. {text}",
                     operation_text(&signed.op.operation)
                 );
-                (text, record(signed, Some(*epoch), Some(outcome), json))
+                (text, record(signed, Some(*epoch), Some(outcome), detail))
             }
             Resolution::Decided(Decision { epoch, outcome }) if self.global.json => {
-                (String::new(), record(signed, Some(*epoch), Some(outcome), Map::new()))
+                (String::new(), record(signed, Some(*epoch), Some(outcome), None))
             }
             Resolution::Decided(_) | Resolution::NonceTaken | Resolution::Refused(_) => {
                 return tracker.close(resolution, "");
             }
         };
-        tracker.close(resolution, &rendered(self.global, &text, &record))
+        tracker.close(resolution, &rendered(self.global, &text, &record)?)
     }
 
     fn show(&self, op: &RegistryOp, signer: &Signer, check: &OpCheck) -> Result<(), Failure> {
         let description = operation_text(&op.operation);
         let address = signer.address();
         if self.global.json {
-            output::print_json(&json!({
-                "schema": "ganglion/dry-run/1",
-                "operation": description,
-                "signer": address,
-                "coldkey": signer.coldkey,
-                "nonce": op.nonce,
-                "valid_until": op.valid_until.get(),
-                "check": check,
-            }))?;
+            let report = DryRunJson {
+                operation: description,
+                signer: address,
+                coldkey: &signer.coldkey,
+                nonce: op.nonce,
+                valid_until: op.valid_until.get(),
+                check,
+            };
+            output::print_json(&output::tagged("ganglion/dry-run/1", report))?;
         } else {
             let verdict = if check.succeeds {
                 format!("it would succeed in epoch {}", check.epoch)
@@ -340,28 +333,53 @@ pub(crate) fn after_success<T>(details: Result<T, Failure>) -> Option<T> {
 }
 
 /// Renders a report as text or JSON.
-pub(crate) fn rendered(global: &Global, line: &str, record: &Value) -> String {
+pub(crate) fn rendered(
+    global: &Global,
+    line: &str,
+    record: &impl Serialize,
+) -> Result<String, Failure> {
     if global.json {
-        return format!("{}\n", text::json(&format!("{record:#}")));
+        return json_text(record);
     }
-    format!("{}\n", text::line(line.trim_end()))
+    Ok(format!("{}\n", text::line(line.trim_end())))
 }
 
-fn record(
+/// Returns what [`output::print_json`] would print, for a tracker, which prints it as it closes.
+pub(crate) fn json_text(record: &impl Serialize) -> Result<String, Failure> {
+    Ok(text::json(&format!("{:#}\n", output::to_value(record)?)).into())
+}
+
+fn record<'a>(
     signed: &Signed,
     epoch: Option<u64>,
-    outcome: Option<&str>,
-    more: Map<String, Value>,
-) -> Value {
-    let mut record = Map::new();
-    record.insert("schema".into(), "ganglion/operation/1".into());
-    record.insert("operation".into(), signed.op.operation.name().into());
-    record.insert("id".into(), signed.id().into());
-    record.insert("nonce".into(), signed.op.nonce.into());
-    record.insert("epoch".into(), epoch.into());
-    record.insert("outcome".into(), outcome.into());
-    record.extend(more);
-    record.into()
+    outcome: Option<&'a str>,
+    detail: Option<Detail>,
+) -> Tagged<OperationJson<'a>> {
+    let operation = signed.op.operation.name();
+    let nonce = signed.op.nonce;
+    let report = OperationJson { operation, id: signed.id(), nonce, epoch, outcome, detail };
+    output::tagged("ganglion/operation/1", report)
+}
+
+#[derive(Serialize)]
+struct OperationJson<'a> {
+    operation: &'static str,
+    id: String,
+    nonce: u64,
+    epoch: Option<u64>,
+    outcome: Option<&'a str>,
+    #[serde(flatten)]
+    detail: Option<Detail>,
+}
+
+#[derive(Serialize)]
+struct DryRunJson<'a> {
+    operation: String,
+    signer: String,
+    coldkey: &'a str,
+    nonce: u64,
+    valid_until: u64,
+    check: &'a OpCheck,
 }
 
 /// Shows what a wallet has to say on this command's terminal.
@@ -405,7 +423,7 @@ impl Console for Terminal {
     fn outcome_unknown(&self, signed: &Signed) {
         if self.json {
             // Ignore a write error, because the command's failure also contains the id.
-            let _ = output::print_json(&record(signed, None, Some("unknown"), Map::new()));
+            let _ = output::print_json(&record(signed, None, Some("unknown"), None));
         }
     }
 }

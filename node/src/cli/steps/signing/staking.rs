@@ -5,16 +5,12 @@ use ganglion_api::Client;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation, Rao};
 
+use super::balances;
+use super::sending::{ColdkeyArgs, Sender};
 use crate::cli::common::address::own_hotkey;
 use crate::cli::common::tables::units;
-use crate::cli::steps::signing::balances;
-use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
 use crate::cli::steps::voting::admission::{row_of, why_idle};
 use crate::cli::{Global, output};
-
-pub(crate) fn stake(global: &Global, args: &StakeArgs) -> Result<(), Failure> {
-    args.stake.send(global, |hotkey, amount| Operation::Stake { hotkey, amount })
-}
 
 /// Stake part of a coldkey's balance on one of its validators.
 #[derive(Debug, Args)]
@@ -67,6 +63,10 @@ impl StakeMove {
     }
 }
 
+pub(crate) fn stake(global: &Global, args: &StakeArgs) -> Result<(), Failure> {
+    args.stake.send(global, |hotkey, amount| Operation::Stake { hotkey, amount })
+}
+
 /// Warns if the ledger is so large that opening an entry burns a fee.
 pub(crate) fn warn_of_fee(client: &Client, opening: &str) {
     let fee = client.ledger().ok().and_then(|all| all.opening_fee_rao);
@@ -79,7 +79,7 @@ pub(crate) fn warn_of_fee(client: &Client, opening: &str) {
 }
 
 /// Warns if what an operation stakes will earn nothing, or a part of it will be refunded.
-pub(crate) fn warn_of_stake(client: &Client, operation: &Operation) {
+fn warn_of_stake(client: &Client, operation: &Operation) {
     let (Operation::Stake { hotkey, amount } | Operation::Delegate { hotkey, amount }) = operation
     else {
         return;

@@ -6,6 +6,7 @@ use ganglion_types::{Change, Manifest, Parameters};
 
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::steps::voting::task_params;
 use crate::cli::{Global, output};
 use crate::safety::marking::Members;
 
@@ -69,11 +70,7 @@ impl Current {
             miners: Some(rows.iter().filter(|row| row.role == NodeRole::Miner).count()),
         };
         let mut task = manifest.task.clone();
-        task.params = now
-            .task_params
-            .as_ref()
-            .map(crate::cli::steps::voting::task_params::from_json)
-            .transpose()?;
+        task.params = now.task_params.as_ref().map(task_params::from_json).transpose()?;
         let mut manifest = Manifest {
             task,
             hyperparameters: values.hyperparameters,

@@ -12,10 +12,11 @@ use ganglion_types::{
     ConsensusMode, Extensions, GenesisTracks, Hyperparameters, Manifest, Phases, TaskSpec, Tracks,
 };
 
+use super::{lifecycle, marking, payout, periods, registry, serving, task};
 use crate::cli::Global;
 use crate::cli::common::address;
+use crate::cli::steps::project::publishing;
 use crate::cli::steps::project::tested::Tested;
-use crate::cli::steps::subnet::{lifecycle, marking, payout, periods, registry, serving, task};
 use crate::manifest::Genesis;
 use crate::manifest::round::RoundTimes;
 use crate::{models, units};
@@ -181,7 +182,7 @@ pub(crate) fn build(
 }
 
 /// Returns the task of `base`, or else the default, with the flags applied.
-pub(crate) fn new_task(
+fn new_task(
     global: &Global,
     args: &NewArgs,
     extensions: &Extensions,
@@ -197,14 +198,14 @@ pub(crate) fn new_task(
     args.flags.apply(&mut task)?;
     task.score_power = args.score_power.unwrap_or(task.score_power);
     if let Some(dir) = &args.package {
-        crate::cli::steps::project::publishing::into_task(global, dir, &mut task)?;
+        publishing::into_task(global, dir, &mut task)?;
     }
     task.equal_answers_expected |= extensions.leader_rule().is_some();
     Ok(task)
 }
 
 /// Returns the epoch length and phases. Those of `base` stay unless a flag needs others.
-pub(crate) fn new_schedule(
+fn new_schedule(
     args: &NewArgs,
     task: &TaskSpec,
     tracks: &Tracks,

@@ -1,12 +1,12 @@
 //! The manifest's fields in `subnet show`: their values, and those that can never change.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use ganglion_base::document::Field;
 use ganglion_config::manifest::{declared_in, duration_ms};
 use ganglion_types::parameters::DECLARATIONS;
 use ganglion_types::{Manifest, Parameters};
-use serde_json::Value;
 
 use crate::units::show_ms;
 
@@ -33,7 +33,7 @@ pub(crate) fn with_duration(text: &str, ms: Option<u64>) -> String {
 
 /// Builds the `parameters` object of `subnet show --json`, with values in the syntax of
 /// `subnet revise`.
-pub(crate) fn parameters_json(manifest: &Manifest) -> Value {
+pub(crate) fn parameters_json(manifest: &Manifest) -> BTreeMap<&'static str, String> {
     let values = Parameters::of(manifest);
     let all = DECLARATIONS.iter().zip(ganglion_types::Parameter::ALL);
     all.filter_map(|(declaration, parameter)| {

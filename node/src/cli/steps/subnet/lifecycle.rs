@@ -6,7 +6,7 @@ use clap::Args;
 use ganglion_consensus::ledger::OWNER_CUT;
 use ganglion_types::extensions::{CommitteeRules, MILLION, RewardRules};
 use ganglion_types::{Manifest, Rao, Role};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::current::Current;
 use crate::cli::output;
@@ -99,7 +99,7 @@ fn genesis_stake(manifest: &Manifest) -> Rao {
 }
 
 /// Returns a warning for each genesis validator that the stake threshold leaves without a seat.
-pub(super) fn below_threshold(manifest: &Manifest) -> Vec<String> {
+fn below_threshold(manifest: &Manifest) -> Vec<String> {
     let threshold = manifest.hyperparameters.stake_threshold;
     let all = manifest.participants.iter().enumerate();
     let small = all.filter(|(_, other)| other.role == Role::Validator && other.stake < threshold);
@@ -230,22 +230,21 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     warnings
 }
 
-/// Returns the objects `committee_rules` and `rewards` of `subnet show --json`.
-pub(crate) fn json(current: &Current) -> [Value; 2] {
-    let extensions = current.manifest.hyperparameters.extensions;
-    let committee = extensions.committee;
-    let rewards = extensions.rewards;
-    [
-        json!({
-            "absence_epochs": committee.absence_epochs,
-            "entry_limit": committee.entry_limit,
-            "approval": committee.approval,
-        }),
-        json!({
-            "halving_epochs": rewards.halving_epochs,
-            "restaking": rewards.restaking,
-            "miners_earn_a_third_in_ms": horizon(current).flatten(),
-            "miners_earn_two_thirds_in_ms": time_to_control(current),
-        }),
-    ]
+/// The object `rewards` of `subnet show --json`.
+#[derive(Serialize)]
+pub(crate) struct RewardsJson {
+    halving_epochs: u32,
+    restaking: bool,
+    miners_earn_a_third_in_ms: Option<u64>,
+    miners_earn_two_thirds_in_ms: Option<u64>,
+}
+
+pub(crate) fn rewards_json(current: &Current) -> RewardsJson {
+    let rewards = current.manifest.hyperparameters.extensions.rewards;
+    RewardsJson {
+        halving_epochs: rewards.halving_epochs,
+        restaking: rewards.restaking,
+        miners_earn_a_third_in_ms: horizon(current).flatten(),
+        miners_earn_two_thirds_in_ms: time_to_control(current),
+    }
 }

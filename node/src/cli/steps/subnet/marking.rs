@@ -7,7 +7,7 @@ use ganglion_base::exit::Failure;
 use ganglion_config::manifest::table_values;
 use ganglion_config::parameters;
 use ganglion_types::{Change, Manifest, Marking, Parameter, Parameters};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::current::Current;
 use crate::api::types::InForce;
@@ -100,26 +100,33 @@ pub(crate) fn show(text: &mut String, current: &Current) {
     }
 }
 
-/// Returns the `marking` object of `subnet show --json`; null without the table.
-pub(crate) fn json(current: &Current) -> Value {
-    current.manifest.hyperparameters.marking.map_or(Value::Null, |marking| {
-        json!({
-            "epoch": current.epoch,
-            "marks": marking.marks,
-            "tolerance_millionths": marking.tolerance,
-            "slack_millionths": marking.slack,
-            "least_agreement_millionths": marking.least_agreement,
-            "warm_up": marking.warm_up,
-            "enforce": marking.enforce,
-            "service_factors": marking.service_factors,
-            "excuse_unanswered": current.manifest.hyperparameters.extensions.excuse_unanswered,
-        })
-    })
+/// The object `marking` of `subnet show --json`.
+#[derive(Serialize)]
+pub(crate) struct MarkingJson {
+    epoch: Option<u64>,
+    marks: u16,
+    tolerance_millionths: u32,
+    slack_millionths: u32,
+    least_agreement_millionths: u32,
+    warm_up: u16,
+    enforce: bool,
+    service_factors: bool,
+    excuse_unanswered: bool,
 }
 
-fn is_marking(number: u32) -> bool {
-    Parameter::of(number)
-        .is_some_and(|parameter| parameter.name.starts_with(parameters::MARKING_PREFIX))
+pub(crate) fn json(current: &Current) -> Option<MarkingJson> {
+    let values = &current.manifest.hyperparameters;
+    values.marking.map(|marking| MarkingJson {
+        epoch: current.epoch,
+        marks: marking.marks,
+        tolerance_millionths: marking.tolerance,
+        slack_millionths: marking.slack,
+        least_agreement_millionths: marking.least_agreement,
+        warm_up: marking.warm_up,
+        enforce: marking.enforce,
+        service_factors: marking.service_factors,
+        excuse_unanswered: values.extensions.excuse_unanswered,
+    })
 }
 
 /// Warns about changes that leave marking off.
@@ -135,4 +142,9 @@ pub(crate) fn warn_of_revision(now: &InForce, changes: &[Change]) {
     if current("marks").is_some_and(|marks| marks.value.0 == 0 && !is_set(marks.number)) {
         output::note("Note: cross-marking stays off until marking.marks is above 0.");
     }
+}
+
+fn is_marking(number: u32) -> bool {
+    Parameter::of(number)
+        .is_some_and(|parameter| parameter.name.starts_with(parameters::MARKING_PREFIX))
 }

@@ -14,6 +14,7 @@ pub(crate) mod periods;
 pub(crate) mod registry;
 pub(crate) mod safety;
 pub(crate) mod serving;
+pub(crate) mod succession;
 pub(crate) mod task;
 pub(crate) mod tracks;
 pub(crate) mod win_time;

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_api::competition::{CompetitionRule, PayoutRule, show_percent};
+use ganglion_api::competition::show_percent;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::parameters;
@@ -11,7 +11,6 @@ use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{
     Change, Competition, Extensions, Hyperparameters, Parameter, PayoutRules, Tracks, Uid,
 };
-use serde_json::{Value, json};
 
 use super::current::Current;
 use crate::api::types::{InForce, ParameterRow};
@@ -265,18 +264,6 @@ pub(crate) fn show(text: &mut String, current: &Current) {
     for warning in [warnings(current), super::registry::warnings(&current.manifest)].concat() {
         let _ = writeln!(text, "WARNING: {warning}");
     }
-}
-
-/// Returns the objects `payout`, `records` and `competition` of `subnet show --json`; null without
-/// the table.
-pub(crate) fn json(current: &Current) -> [Value; 3] {
-    let extensions = &current.manifest.hyperparameters.extensions;
-    let per_uid = extensions.records_per_uid;
-    [
-        json!(extensions.payout.map(PayoutRule::from)),
-        json!((per_uid > 0).then(|| json!({"per_uid": per_uid}))),
-        json!(extensions.competition.map(|table| CompetitionRule::new(&table, 0))),
-    ]
 }
 
 /// Returns warnings about ineffective or poorly tuned payout rules.

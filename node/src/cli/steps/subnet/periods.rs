@@ -1,5 +1,6 @@
 //! Notice, voting, unbonding, immunity and absence periods in `subnet new` and `subnet show`.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use clap::Args;
@@ -7,7 +8,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Parameters};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::current::Current;
 use crate::cli::output;
@@ -192,10 +193,17 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
 }
 
 /// Returns the object `periods` of `subnet show --json`.
-pub(crate) fn json(current: &Current) -> Value {
+pub(crate) fn json(current: &Current) -> BTreeMap<&'static str, PeriodJson> {
     let entry = |period: &Period| {
         let (epochs, ms) = period.length(&Parameters::of(&current.manifest));
-        (period.name, json!({"parameter": period.parameter.name, "epochs": epochs, "ms": ms}))
+        (period.name, PeriodJson { parameter: period.parameter.name, epochs, ms })
     };
     PERIODS.iter().map(entry).collect()
+}
+
+#[derive(Serialize)]
+pub(crate) struct PeriodJson {
+    parameter: &'static str,
+    epochs: u64,
+    ms: Option<u64>,
 }

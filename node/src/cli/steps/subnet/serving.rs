@@ -3,7 +3,6 @@
 use std::fmt::Write as _;
 
 use ganglion_types::extensions::MILLION;
-use serde_json::{Value, json};
 
 use super::current::Current;
 use crate::units::{self, show_millionths};
@@ -62,9 +61,4 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
         )
     });
     warning.into_iter().collect()
-}
-
-/// Returns the object `serving` of `subnet show --json`.
-pub(crate) fn json(current: &Current) -> Value {
-    json!({"least_stake_millionths": current.manifest.hyperparameters.extensions.least_stake})
 }

@@ -1,12 +1,14 @@
 //! Flags that describe a task and its schedule, and the part of `subnet show` about them.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Manifest, Phases, Role, TaskSpec, limits};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::manifest::params::{self, Assignment};
 use crate::manifest::round::{self, RoundBytes, RoundTimes};
@@ -200,41 +202,86 @@ fn show_params(text: &mut String, task: &TaskSpec) {
     }
 }
 
-/// Returns the `task` object of `subnet show --json`.
-pub(crate) fn task_json(task: &TaskSpec) -> Value {
-    json!({
-        "type": task.task_type,
-        "scorer": task.scorer,
-        "batch_size": task.batch_size,
-        "alpha_millionths": task.alpha,
-        "score_power": task.score_power,
-        "equal_answers_expected": task.equal_answers_expected,
-        "max_input_bytes": task.input_limit(),
-        "max_output_bytes": task.output_limit(),
-        "params": task.params.as_ref().map(crate::api::params_json),
-    })
+/// The object `task` of `subnet show --json`.
+#[derive(Serialize)]
+pub(crate) struct TaskJson<'a> {
+    r#type: &'a str,
+    scorer: &'a str,
+    batch_size: u32,
+    alpha_millionths: u32,
+    score_power: u32,
+    equal_answers_expected: bool,
+    max_input_bytes: u32,
+    max_output_bytes: u32,
+    params: Option<Value>,
 }
 
-/// Returns the `round` object of `subnet show --json`.
-pub(crate) fn round_json(manifest: &Manifest) -> Value {
-    let task = &manifest.task;
-    let times = RoundTimes::of(manifest.epoch_ms, &manifest.phases, task);
-    let traffic = sizes(manifest).into_iter().map(|(name, validators, miners)| {
-        let miner = RoundBytes::of(task, validators);
-        let validator = RoundBytes::of(task, miners);
-        let figures = json!({
-            "miner": {"validators": validators, "receives": miner.inputs, "sends": miner.answers},
-            "validator": {"miners": miners, "receives": validator.answers, "sends": validator.inputs},
+impl<'a> TaskJson<'a> {
+    pub(crate) fn new(task: &'a TaskSpec) -> Self {
+        Self {
+            r#type: &task.task_type,
+            scorer: &task.scorer,
+            batch_size: task.batch_size,
+            alpha_millionths: task.alpha,
+            score_power: task.score_power,
+            equal_answers_expected: task.equal_answers_expected,
+            max_input_bytes: task.input_limit(),
+            max_output_bytes: task.output_limit(),
+            params: task.params.as_ref().map(crate::api::params_json),
+        }
+    }
+}
+
+/// The object `round` of `subnet show --json`.
+#[derive(Serialize)]
+pub(crate) struct RoundJson {
+    format: u8,
+    answer_ms: u64,
+    transfer_ms: u64,
+    scoring_ms: u64,
+    max_bytes: BTreeMap<&'static str, Traffic>,
+}
+
+impl RoundJson {
+    pub(crate) fn new(manifest: &Manifest) -> Self {
+        let task = &manifest.task;
+        let times = RoundTimes::of(manifest.epoch_ms, &manifest.phases, task);
+        let traffic = sizes(manifest).map(|(name, validators, miners)| {
+            let RoundBytes { inputs, answers } = RoundBytes::of(task, validators);
+            let miner = MinerTraffic { validators, receives: inputs, sends: answers };
+            let RoundBytes { inputs, answers } = RoundBytes::of(task, miners);
+            let validator = ValidatorTraffic { miners, receives: answers, sends: inputs };
+            (name, Traffic { miner, validator })
         });
-        (name.to_owned(), figures)
-    });
-    json!({
-        "format": round_format(task),
-        "answer_ms": times.answer_ms,
-        "transfer_ms": times.transfer_ms,
-        "scoring_ms": times.scoring_ms,
-        "max_bytes": traffic.collect::<serde_json::Map<_, _>>(),
-    })
+        Self {
+            format: round_format(task),
+            answer_ms: times.answer_ms,
+            transfer_ms: times.transfer_ms,
+            scoring_ms: times.scoring_ms,
+            max_bytes: traffic.into(),
+        }
+    }
+}
+
+/// The most bytes that one round moves for each role.
+#[derive(Serialize)]
+struct Traffic {
+    miner: MinerTraffic,
+    validator: ValidatorTraffic,
+}
+
+#[derive(Serialize)]
+struct MinerTraffic {
+    validators: u64,
+    receives: u64,
+    sends: u64,
+}
+
+#[derive(Serialize)]
+struct ValidatorTraffic {
+    miners: u64,
+    receives: u64,
+    sends: u64,
 }
 
 #[cfg(test)]

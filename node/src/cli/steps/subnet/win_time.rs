@@ -3,7 +3,7 @@
 use ganglion_api::describe_pay;
 use ganglion_api::estimate::TrialRules;
 use ganglion_types::Manifest;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 /// Explains in sentences how miners are paid and, in a competition, how long a win takes.
 pub(super) fn pay_sentences(manifest: &Manifest) -> Vec<String> {
@@ -13,11 +13,20 @@ pub(super) fn pay_sentences(manifest: &Manifest) -> Vec<String> {
     sentences
 }
 
-pub(crate) fn json(manifest: &Manifest) -> Value {
-    json!(TrialRules::of(manifest).win_time().map(|time| json!({
-        "epochs": time.longest.epochs,
-        "ms": time.longest.ms,
-        "earliest_epochs": time.clear.epochs,
-        "earliest_ms": time.clear.ms,
-    })))
+/// The object `win_time` of `subnet show --json`.
+#[derive(Serialize)]
+pub(crate) struct WinTimeJson {
+    epochs: u64,
+    ms: u64,
+    earliest_epochs: u64,
+    earliest_ms: u64,
+}
+
+pub(crate) fn json(manifest: &Manifest) -> Option<WinTimeJson> {
+    TrialRules::of(manifest).win_time().map(|time| WinTimeJson {
+        epochs: time.longest.epochs,
+        ms: time.longest.ms,
+        earliest_epochs: time.clear.epochs,
+        earliest_ms: time.clear.ms,
+    })
 }

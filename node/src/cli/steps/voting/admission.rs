@@ -3,12 +3,11 @@
 use ganglion_api::seats::{SeatRow, Seats};
 use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
-use serde_json::json;
 
 use crate::cli::Global;
 use crate::cli::common::tables::units;
-use crate::cli::steps::signing::balances;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
+use crate::cli::steps::signing::summary::{Detail, Summary};
 
 /// Returns the share of the committee's stake that approves a validator's admission, as `50 %`.
 pub(crate) fn approved(seats: &Seats, row: &SeatRow) -> String {
@@ -34,7 +33,7 @@ pub(crate) fn send_admission(
             ),
             None => "The hotkey is no longer a validator.".to_owned(),
         };
-        Ok(balances::summary(text, "admitted", json!(row.is_some_and(|row| row.admitted))))
+        Ok(Summary::new(text, Detail::Admitted(row.is_some_and(|row| row.admitted))))
     })
 }
 

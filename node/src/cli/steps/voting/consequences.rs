@@ -17,7 +17,7 @@ use crate::cli::output;
 use crate::cli::steps::subnet::fields::with_duration;
 use crate::cli::steps::subnet::lifecycle::THRESHOLD_DIVISOR;
 
-const RULES: &Declaration = Declaration::known("rules");
+pub(crate) const RULES: &Declaration = Declaration::known("rules");
 const EPOCH_LENGTH: &Declaration = Declaration::known("epoch_length");
 const MARKS: &Declaration = Declaration::known("marking.marks");
 const CORES: &Declaration = Declaration::known("competition.cores");
@@ -26,14 +26,6 @@ const TEST_SIZE: &Declaration = Declaration::known("competition.test_size");
 const GPU_MEMORY: &Declaration = Declaration::known("competition.gpu_memory");
 const APPROVAL: &Declaration = Declaration::known("committee.approval");
 const STAKE_THRESHOLD: &Declaration = Declaration::known("stake_threshold");
-
-fn in_force(now: &InForce, declaration: &Declaration) -> Option<u64> {
-    now.parameters.iter().find(|row| row.number == declaration.number).map(|row| row.value.0)
-}
-
-fn proposed(changes: &[Change], declaration: &Declaration) -> Option<u64> {
-    changes.iter().find(|change| change.parameter == declaration.number).map(|change| change.value)
-}
 
 /// Parses a pending revision's changes, skipping parameters unknown to this release.
 pub(crate) fn changes_of(revision: &RevisionRow) -> Vec<Change> {
@@ -262,6 +254,14 @@ pub(crate) fn note_durations(now: &InForce, changes: &[Change]) {
             lines.join("\n  ")
         ));
     }
+}
+
+fn in_force(now: &InForce, declaration: &Declaration) -> Option<u64> {
+    now.parameters.iter().find(|row| row.number == declaration.number).map(|row| row.value.0)
+}
+
+fn proposed(changes: &[Change], declaration: &Declaration) -> Option<u64> {
+    changes.iter().find(|change| change.parameter == declaration.number).map(|change| change.value)
 }
 
 #[cfg(test)]

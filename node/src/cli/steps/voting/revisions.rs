@@ -6,11 +6,12 @@ use ganglion_api::LastUpgrade;
 use ganglion_api::types::Revisions;
 use ganglion_base::exit::Failure;
 
+use super::{consequences, task_params, upgrade};
 use crate::api::Client;
 use crate::api::types::{Amount, RevisionRow};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::units;
-use crate::cli::steps::voting::{consequences, task_params};
+use crate::cli::steps::subnet::payout;
 
 /// Compares the stake of some votes with what decides.
 pub(crate) fn support(stake: Amount, report: &Revisions) -> String {
@@ -28,7 +29,7 @@ pub(crate) fn changes(client: &Client, revision: &RevisionRow) -> Result<String,
         let current = client.parameters()?.task_params.unwrap_or_default();
         let from = task_params::from_json(&current)?;
         let to = task_params::from_json(proposed)?;
-        return Ok(crate::cli::steps::voting::upgrade::describe(&from, &to));
+        return Ok(upgrade::describe(&from, &to));
     }
     let changes: Vec<String> = revision
         .changes
@@ -41,7 +42,7 @@ pub(crate) fn changes(client: &Client, revision: &RevisionRow) -> Result<String,
     for line in consequences::durations(&now, &proposed) {
         let _ = writeln!(text, "  period     {line}");
     }
-    if let Some(warning) = crate::cli::steps::subnet::payout::leader_rule_warning(&now, &proposed) {
+    if let Some(warning) = payout::leader_rule_warning(&now, &proposed) {
         let _ = writeln!(text, "  warning    {warning}");
     }
     Ok(text)

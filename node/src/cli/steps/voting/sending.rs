@@ -3,16 +3,14 @@
 use ganglion_api::types::Revisions;
 use ganglion_base::exit::Failure;
 use ganglion_types::Operation;
-use ganglion_types::parameters::Declaration;
-use serde_json::json;
 
+use super::consequences::RULES;
+use super::revisions::support;
+use super::voter::Voter;
 use crate::api::types::RevisionRow;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::steps::project::fork_trial::require_forks;
-use crate::cli::steps::signing::balances;
-use crate::cli::steps::signing::sending::Summary;
-use crate::cli::steps::voting::revisions::support;
-use crate::cli::steps::voting::voter::Voter;
+use crate::cli::steps::signing::summary::{Detail, Summary};
 
 /// Signs a proposal, and reports what has become of it.
 pub(crate) fn send_proposal(voter: &Voter<'_>, operation: Operation) -> Result<(), Failure> {
@@ -49,19 +47,16 @@ pub(crate) fn send_approval(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
     })
 }
 
-pub(crate) const RULES: &Declaration = Declaration::known("rules");
-
 /// Describes whether a revision is pending or decided.
-pub(crate) fn revision_summary(
+fn revision_summary(
     revision: Option<&RevisionRow>,
     report: &Revisions,
     clock: EpochClock,
 ) -> Summary {
     let Some(revision) = revision else {
-        return balances::summary(
+        return Summary::new(
             "The revision is no longer pending: `ganglion subnet parameters` shows what is in force.",
-            "revision",
-            json!(null),
+            Detail::Revision(None),
         );
     };
 
@@ -85,5 +80,5 @@ pub(crate) fn revision_summary(
             clock.end_of(revision.lapses_at)
         ),
     };
-    balances::summary(text, "revision", json!(revision))
+    Summary::new(text, Detail::Revision(Some(Box::new(revision.clone()))))
 }

@@ -17,6 +17,7 @@ use crate::cli::output;
 use crate::cli::steps::project::publishing;
 use crate::cli::steps::project::tested::{self, Tested};
 use crate::cli::steps::signing::sending::Sender;
+use crate::cli::steps::subnet::tracks;
 use crate::manifest::params::{self, Assignment, ParamError};
 
 /// Size limit of a task params file, including comments.
@@ -73,8 +74,7 @@ impl TaskParamsArgs {
         }
         check_size(&proposed)?;
         if let Some(dir) = &self.package {
-            let tracks =
-                crate::cli::steps::subnet::tracks::in_force(&sender.client).unwrap_or_default();
+            let tracks = tracks::in_force(&sender.client).unwrap_or_default();
             warn_of_untested(dir, &proposed, &tracks, "propose");
         }
 

@@ -15,24 +15,7 @@ use super::voter::Voter;
 use crate::api::types::{RevisionRow, Revisions};
 use crate::cli::output;
 use crate::cli::steps::project::joined::Joined;
-use crate::cli::steps::subnet::heats;
-
-/// Returns the package in a revision's task params. The outer `None` means that it does not replace
-/// them.
-fn package_of(revision: &RevisionRow) -> Option<Option<PackageId>> {
-    Some(PackageId::of(&from_json(revision.task_params.as_ref()?).ok()?))
-}
-
-/// Returns the pending revisions that name another package than `package`.
-fn with_other_package(
-    waiting: &Revisions,
-    package: Option<PackageId>,
-) -> impl Iterator<Item = &RevisionRow> {
-    waiting
-        .revisions
-        .iter()
-        .filter(move |revision| package_of(revision).is_some_and(|own| own != package))
-}
+use crate::cli::steps::subnet::{heats, payout, registry};
 
 /// Copies the current package into params proposed without `--package`.
 ///
@@ -88,16 +71,6 @@ pub(crate) fn describe(from: &TaskParams, to: &TaskParams) -> String {
     }
 }
 
-/// Returns whether a proposal changes both the package and other params, as one made before the
-/// last upgrade would. The ledger stores no earlier packages, so this cannot be distinguished from
-/// a deliberate change of both.
-fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
-    let mut names = current.0.keys().chain(proposed.0.keys());
-    let differs = |name: &str| current.0.get(name) != proposed.0.get(name);
-    PackageId::of(current) != PackageId::of(proposed)
-        && names.any(|name| name != PARAM && differs(name))
-}
-
 /// Warns of a revision's consequences, and returns the parameters in force.
 pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<InForce, Failure> {
     let revision = voter.report.revisions.iter().find(|row| row.id == id);
@@ -110,8 +83,8 @@ pub(crate) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<InForce, Failure>
     consequences::warn_of_gpu(&now, &changes);
     let node = Joined::competition(voter.sender.global, &voter.sender.args.api);
     node.map_or(Ok(()), |node| heats::require_room(&node, &changes))?;
-    crate::cli::steps::subnet::payout::warn_of_leader_rule(&now, &changes);
-    crate::cli::steps::subnet::registry::warn_of_revision(&voter.report, &changes);
+    payout::warn_of_leader_rule(&now, &changes);
+    registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);
     Ok(now)
 }
@@ -151,6 +124,33 @@ pub(crate) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
         ));
     }
     Ok(())
+}
+
+/// Returns whether a proposal changes both the package and other params, as one made before the
+/// last upgrade would. The ledger stores no earlier packages, so this cannot be distinguished from
+/// a deliberate change of both.
+fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
+    let mut names = current.0.keys().chain(proposed.0.keys());
+    let differs = |name: &str| current.0.get(name) != proposed.0.get(name);
+    PackageId::of(current) != PackageId::of(proposed)
+        && names.any(|name| name != PARAM && differs(name))
+}
+
+/// Returns the pending revisions that name another package than `package`.
+fn with_other_package(
+    waiting: &Revisions,
+    package: Option<PackageId>,
+) -> impl Iterator<Item = &RevisionRow> {
+    waiting
+        .revisions
+        .iter()
+        .filter(move |revision| package_of(revision).is_some_and(|own| own != package))
+}
+
+/// Returns the package in a revision's task params. The outer `None` means that it does not replace
+/// them.
+fn package_of(revision: &RevisionRow) -> Option<Option<PackageId>> {
+    Some(PackageId::of(&from_json(revision.task_params.as_ref()?).ok()?))
 }
 
 #[cfg(test)]

@@ -9,7 +9,8 @@ use ganglion_wallet::Signer;
 
 use crate::api::types::Amount;
 use crate::cli::Global;
-use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender, Summary};
+use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
+use crate::cli::steps::signing::summary::Summary;
 use crate::keys::KeyKind;
 
 /// Why a subnet that follows a chain under `rules = 1` may be unable to pass a revision.

@@ -20,9 +20,8 @@ use crate::cli::common::address;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::steps::joining::switching;
+use crate::cli::steps::subnet::safety;
 use crate::{manifest, units};
-
-pub(super) use crate::cli::steps::joining::switching::{show, show_json};
 
 /// Write the manifest of a halted subnet's successor
 #[derive(Debug, Args)]
@@ -109,7 +108,7 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
         })?;
     }
 
-    crate::cli::steps::subnet::safety::note(&successor, "");
+    safety::note(&successor, "");
     let warnings = parent.warnings(&successor);
     let switch = format!("ganglion subnet switch {} {}", shell_word(&shown), args.node.flag());
     let next = format!(
@@ -125,7 +124,7 @@ pub(super) fn verify_successor(global: &Global, args: &VerifyArgs) -> Result<(),
     let (config, manifest) = args.node.resolve(global)?;
     let parent = Parent::read(&config, &manifest, &mut Meter::new())?;
     verify(&parent.state, &successor)?;
-    crate::cli::steps::subnet::safety::note(&successor, "");
+    safety::note(&successor, "");
     let mut warnings = parent.warnings(&successor);
     warnings.extend(
         parent.liveness_evidence().map(|liveness_evidence| format!("{liveness_evidence}.")),

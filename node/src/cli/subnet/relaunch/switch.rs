@@ -9,17 +9,19 @@ use ganglion_admin::relaunch::parent;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_types::Manifest;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::steps::joining::switching::{PAUSE, Plan, is_serving};
 use crate::cli::steps::running::serve;
+use crate::cli::steps::subnet::safety;
 use crate::cli::{Global, output};
 use crate::config::Relaunched;
 
 /// How long to wait for a started node to learn its addresses and produce an invitation.
 const INVITATION_WAIT: Duration = Duration::from_secs(5);
+
 /// Move a node from a halted subnet to its successor, and run it
 #[derive(Debug, Args)]
 #[command(after_help = "\
@@ -74,7 +76,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         is_running = plan.execute()?;
     }
 
-    crate::cli::steps::subnet::safety::note(&successor, "");
+    safety::note(&successor, "");
     let parent =
         successor.succession().map(|succession| handover::parent_dir(&dir, &succession.subnet));
     let is_service = ganglion_admin::last_run::applies(&args.node.settings(), &global.home())
@@ -119,6 +121,15 @@ struct Moved {
 impl Moved {
     fn print(&self, global: &Global, is_running: bool) -> Result<(), Failure> {
         let invitation = if is_running { invitation(&self.dir) } else { None };
+        if global.json {
+            let report = SwitchedJson {
+                subnet: &self.id,
+                parent_data_dir: self.parent.as_ref().map(|dir| dir.display().to_string()),
+                running: is_running,
+                invitation,
+            };
+            return output::print_json(&output::tagged("ganglion/switch/1", report));
+        }
         let mut text = format!("This node now belongs to the successor {}.\n", self.id);
         if let Some(parent) = &self.parent {
             text += &format!("The parent's data is in {}.\n", parent.display());
@@ -132,14 +143,16 @@ impl Moved {
             None if self.is_service => "Start its service again.\n".into(),
             None => format!("Start it with `ganglion run {flag}`.\n"),
         };
-        let value = json!({
-            "subnet": self.id,
-            "parent_data_dir": self.parent.as_ref().map(|dir| dir.to_string_lossy()),
-            "running": is_running,
-            "invitation": invitation,
-        });
-        crate::cli::steps::joining::switching::print(global, "ganglion/switch/1", value, &text)
+        output::print(&text)
     }
+}
+
+#[derive(Serialize)]
+struct SwitchedJson<'a> {
+    subnet: &'a str,
+    parent_data_dir: Option<String>,
+    running: bool,
+    invitation: Option<String>,
 }
 
 fn invitation(dir: &Path) -> Option<String> {

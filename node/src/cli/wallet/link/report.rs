@@ -3,7 +3,7 @@
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_types::{Hotkey, Role};
-use serde_json::json;
+use serde::Serialize;
 
 use super::steps::Sent;
 use crate::api::links::{LinkRow, Links};
@@ -63,18 +63,17 @@ impl Report {
         role: Option<&str>,
     ) -> Result<(), Failure> {
         if global.json {
-            let sent = |sent: &Sent| json!({"id": sent.id, "epoch": sent.epoch});
-            return output::print_json(&json!({
-                "schema": "ganglion/link/1",
-                "hotkey": self.hotkey.to_string(),
-                "key": (!self.revoke).then(|| self.key.to_string()),
-                "replaces": self.replaces,
-                "uid": now.and_then(|link| link.uid),
-                "role": role,
-                "changes_from": now.map(|link| link.changes_from),
-                "link": self.link.as_ref().map(sent),
-                "serve": self.serve.as_ref().map(sent),
-            }));
+            let report = LinkJson {
+                hotkey: self.hotkey.to_string(),
+                key: (!self.revoke).then(|| self.key.to_string()),
+                replaces: self.replaces.as_deref(),
+                uid: now.and_then(|link| link.uid),
+                role,
+                changes_from: now.map(|link| link.changes_from),
+                link: self.link.as_ref(),
+                serve: self.serve.as_ref(),
+            };
+            return output::print_json(&output::tagged("ganglion/link/1", report));
         }
         let mut sent = self.link.iter().chain(&self.serve);
         let lines = match sent.find(|sent| sent.epoch.is_none()) {
@@ -142,14 +141,14 @@ impl Report {
         };
 
         if global.json {
-            output::print_json(&json!({
-                "schema": "ganglion/dry-run/1",
-                "operation": operation,
-                "signer": key.to_string(),
-                "replaces": self.replaces,
-                "serve": serves.map(Role::name),
-                "check": check,
-            }))?;
+            let report = DryRunJson {
+                operation,
+                signer: key.to_string(),
+                replaces: self.replaces.as_deref(),
+                serve: serves.map(Role::name),
+                check,
+            };
+            output::print_json(&output::tagged("ganglion/dry-run/1", report))?;
         } else {
             let verdict = match check {
                 None => "the link is already as asked".into(),
@@ -179,14 +178,32 @@ impl Report {
     }
 }
 
+#[derive(Serialize)]
+struct LinkJson<'a> {
+    hotkey: String,
+    key: Option<String>,
+    replaces: Option<&'a str>,
+    uid: Option<u16>,
+    role: Option<&'a str>,
+    changes_from: Option<u64>,
+    link: Option<&'a Sent>,
+    serve: Option<&'a Sent>,
+}
+
+#[derive(Serialize)]
+struct DryRunJson<'a> {
+    operation: Option<String>,
+    signer: String,
+    replaces: Option<&'a str>,
+    serve: Option<&'static str>,
+    check: Option<&'a OpCheck>,
+}
+
 pub(super) fn list(global: &Global, links: &Links) -> Result<(), Failure> {
-    let Links { epoch, enabled, links, .. } = links;
     if global.json {
-        let schema = "ganglion/links/1";
-        return output::print_json(
-            &json!({"schema": schema, "epoch": epoch, "enabled": enabled, "links": links}),
-        );
+        return output::print_json(&output::tagged("ganglion/links/1", links));
     }
+    let Links { enabled, links, .. } = links;
     output::print(&match (links.is_empty(), enabled) {
         (true, true) => "There are no links. Make one with `ganglion link --wallet NAME`.\n".into(),
         (true, false) => "There are no links: the subnet does not set links.enabled.\n".into(),

@@ -19,6 +19,7 @@ use crate::cli::steps::signing::sending::Sender;
 use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// An operation that a node has accepted.
+#[derive(serde::Serialize)]
 pub(super) struct Sent {
     pub(super) id: String,
     /// The epoch in which it took effect; `None` with `--no-wait`.
