@@ -86,6 +86,7 @@ pub fn note_failure(dir: &Path, failure: Option<&Failure>) {
 }
 
 /// The error with which the node's service last stopped.
+#[derive(Debug)]
 pub struct LastFailure {
     /// It is `None` if this release does not know the code.
     pub code: Option<Code>,

@@ -17,7 +17,7 @@ const OF_PARENT: [&str; 3] = [MANIFEST_NAME, FILE_NAME, "relaunched-as"];
 
 /// The sets of files that are copied together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Group {
+pub(crate) enum Group {
     History,
     Worker,
     /// Files that do not depend on each other.
@@ -36,9 +36,9 @@ impl Group {
 
 /// Tells the versions of a file apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Stamp {
+pub(crate) struct Stamp {
     pub(crate) inode: u64,
-    pub length: u64,
+    pub(crate) length: u64,
     /// Seconds and nanoseconds of the last change. Unlike the modification time, no program sets it.
     pub(crate) changed: (i64, i64),
     pub(crate) is_executable: bool,
@@ -65,7 +65,7 @@ pub(crate) struct Source {
     pub(crate) stamp: Stamp,
 }
 
-pub fn is_log(name: &Path) -> bool {
+pub(crate) fn is_log(name: &Path) -> bool {
     name.to_str().is_some_and(|name| name.starts_with("certificates") && name.ends_with(".log"))
         && name.components().count() == 1
 }
@@ -79,7 +79,7 @@ fn column(name: &Path) -> Backup {
 }
 
 /// Splits a path within a parent subnet's directory into that directory and the rest.
-pub fn in_parent(name: &Path) -> Option<(&Path, &Path)> {
+pub(crate) fn in_parent(name: &Path) -> Option<(&Path, &Path)> {
     let parent = name.iter().next()?.to_str().filter(|first| is_parent_dir(first))?;
     Some((parent.as_ref(), name.strip_prefix(parent).ok()?))
 }
@@ -131,7 +131,7 @@ fn walk(
 }
 
 /// Lists a group's regular files.
-pub fn list(dir: &Path, group: Group) -> Result<Listing, FileError> {
+pub(crate) fn list(dir: &Path, group: Group) -> Result<Listing, FileError> {
     // Sorting them once costs less than inserting each.
     let mut files = Vec::new();
     walk(dir, group, |name, kind| {

@@ -17,15 +17,14 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_storage::{CheckedFile, check_open_file};
 
 use super::contents::{self, Group, Listing, Opener, Source, Stamp, is_log};
 use super::format::Writer;
-use super::io_error;
-use super::{damage, worker};
+use super::{damage, io_error, worker};
 use crate::progress::Progress;
-use ganglion_base::exit::Failure;
 
 /// How many files of the history are open at once.
 const OPEN_FILES_MAX: usize = 12;
@@ -35,15 +34,15 @@ const CLOCK_TICK: Duration = Duration::from_millis(20);
 
 /// The files that a backup has so far.
 #[derive(Default)]
-pub struct Copied {
-    pub files: Listing,
-    pub checked: BTreeMap<PathBuf, CheckedFile>,
+pub(crate) struct Copied {
+    pub(crate) files: Listing,
+    pub(crate) checked: BTreeMap<PathBuf, CheckedFile>,
     /// The damaged files, each with the reason.
     pub(crate) damaged: BTreeMap<PathBuf, String>,
     /// Files that were copied, and then deleted from the directory.
-    pub removed: BTreeSet<PathBuf>,
+    pub(crate) removed: BTreeSet<PathBuf>,
     /// The worker's files that changed during every attempt to copy them.
-    pub unsettled: Vec<PathBuf>,
+    pub(crate) unsettled: Vec<PathBuf>,
 }
 
 struct Copier<'a, 'w> {
@@ -54,7 +53,7 @@ struct Copier<'a, 'w> {
     progress: &'a mut dyn Progress,
 }
 
-pub fn all(
+pub(crate) fn all(
     dir: &Path,
     subnet: [u8; 32],
     writer: &mut Writer<'_>,

@@ -23,14 +23,14 @@ use crate::progress::Progress;
 pub const LISTED_MAX: usize = 20;
 
 /// Describes each damaged file and each missing part of the history.
-pub fn describe(copied: &Copied, expected: &Expected) -> Vec<String> {
+pub(crate) fn describe(copied: &Copied, expected: &Expected) -> Vec<String> {
     let files = copied.damaged.iter();
     let files = files.map(|(name, reason)| format!("{} is damaged: {reason}", name.display()));
     let missing = check_history(&copied.checked, expected);
     shortened(files.chain(missing.iter().map(ToString::to_string)))
 }
 
-pub fn shortened(mut findings: impl Iterator<Item = String>) -> Vec<String> {
+pub(crate) fn shortened(mut findings: impl Iterator<Item = String>) -> Vec<String> {
     let mut listed: Vec<String> = findings.by_ref().take(LISTED_MAX).collect();
     let more = findings.count();
     if more > 0 {
@@ -107,7 +107,7 @@ fn matches_index(dir: &Path, archive: &Source) -> io::Result<bool> {
 
 /// Sets the backup at `path` aside if the new one would lose any of it, and returns its new name.
 /// The new one has the directories `parents`. Retention has removed the epochs before `kept_from`.
-pub fn keep_earlier(
+pub(crate) fn keep_earlier(
     path: &Path,
     (header, trailer): (&Header, &Trailer),
     parents: &BTreeSet<&Path>,

@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use super::contents;
 
+/// The name of a backup's format, and of the report on one.
 pub const SCHEMA: &str = "ganglion/backup/1";
 const HEADER_NAME: &str = "backup.json";
 const TRAILER_NAME: &str = "backup.end";
@@ -26,42 +27,42 @@ const HEADER_BYTES: u64 = 64 << 10;
 const TRAILER_BYTES: u64 = 32 << 20;
 /// The limit for all that precedes a file's content, such as a long name or extended headers.
 const METADATA_BYTES: u64 = 16 << 10;
-pub const BUFFER_BYTES: usize = 256 << 10;
+pub(crate) const BUFFER_BYTES: usize = 256 << 10;
 const GZIP_MAGIC: [u8; 2] = [0x1f, 0x8b];
 
 /// The first file of a backup.
 #[derive(Debug, Serialize, Deserialize)]
-pub struct Header {
-    pub schema: String,
-    pub subnet: String,
+pub(crate) struct Header {
+    pub(crate) schema: String,
+    pub(crate) subnet: String,
     /// The address of the node's hotkey, if its file was readable.
-    pub hotkey: Option<String>,
+    pub(crate) hotkey: Option<String>,
     /// Addresses of the node's peers, which may have later epochs.
-    pub peers: Vec<String>,
+    pub(crate) peers: Vec<String>,
 }
 
 /// The last file of a backup. Release 0.4.0 leaves it empty, and ignores its content.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
-pub struct Trailer {
+pub(crate) struct Trailer {
     /// Whether the files were checked.
-    pub checked: bool,
+    pub(crate) checked: bool,
     /// The damage that the check found.
-    pub damage: Vec<String>,
+    pub(crate) damage: Vec<String>,
     /// The first and last epoch of each run whose cuts and results it has.
-    pub epochs: Vec<(u64, u64)>,
+    pub(crate) epochs: Vec<(u64, u64)>,
     /// The node's signed peer records, in hex.
-    pub peer_records: Vec<String>,
+    pub(crate) peer_records: Vec<String>,
     /// The paths, in hex, of files that were deleted after they had been copied.
-    pub removed: Vec<String>,
+    pub(crate) removed: Vec<String>,
     /// The worker's links, each with its target, in hex.
-    pub links: Vec<(String, String)>,
+    pub(crate) links: Vec<(String, String)>,
     /// The worker's empty directories, in hex.
-    pub directories: Vec<String>,
+    pub(crate) directories: Vec<String>,
 }
 
 impl Trailer {
-    pub fn encode_path(path: &Path) -> String {
+    pub(crate) fn encode_path(path: &Path) -> String {
         hex::encode(path.as_os_str().as_bytes())
     }
 
@@ -69,7 +70,7 @@ impl Trailer {
         Some(OsString::from_vec(hex::decode(text).ok()?).into())
     }
 
-    pub fn removed_paths(&self) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn removed_paths(&self) -> impl Iterator<Item = PathBuf> {
         let paths = self.removed.iter().filter_map(|name| Self::decode_path(name));
         paths.filter(|path| contents::is_included(path))
     }
@@ -80,10 +81,14 @@ const fn mode(is_executable: bool) -> u32 {
     if is_executable { 0o700 } else { 0o600 }
 }
 
-pub struct Writer<'a>(tar::Builder<BufWriter<GzEncoder<BufWriter<&'a mut dyn Write>>>>);
+pub(crate) struct Writer<'a>(tar::Builder<BufWriter<GzEncoder<BufWriter<&'a mut dyn Write>>>>);
 
 impl<'a> Writer<'a> {
-    pub fn begin(out: &'a mut dyn Write, header: &Header, manifest: &str) -> io::Result<Self> {
+    pub(crate) fn begin(
+        out: &'a mut dyn Write,
+        header: &Header,
+        manifest: &str,
+    ) -> io::Result<Self> {
         // Models, hashes and signatures hardly shrink, and trying takes ten times as long as copying
         // them. The gzip format still provides a checksum.
         let out = BufWriter::with_capacity(BUFFER_BYTES, out);
@@ -117,7 +122,7 @@ impl<'a> Writer<'a> {
     }
 
     /// The archive is also terminated after an error, so only the trailer shows that it is complete.
-    pub fn finish(mut self, trailer: &Trailer) -> io::Result<()> {
+    pub(crate) fn finish(mut self, trailer: &Trailer) -> io::Result<()> {
         let text = serde_json::to_string(trailer)?;
         if text.len() as u64 > TRAILER_BYTES {
             return Err(io::Error::other(
@@ -130,7 +135,7 @@ impl<'a> Writer<'a> {
 }
 
 /// A part of a backup that is being read.
-pub enum Part<'a> {
+pub(crate) enum Part<'a> {
     /// The header is valid, and names this subnet.
     Begin(SubnetId),
     /// A file of the data directory, with its mode.
@@ -138,11 +143,11 @@ pub enum Part<'a> {
 }
 
 /// A backup that was read to its end.
-pub struct Summary {
-    pub header: Header,
-    pub trailer: Trailer,
+pub(crate) struct Summary {
+    pub(crate) header: Header,
+    pub(crate) trailer: Trailer,
     /// Whether it is still in gzip format, and so has a checksum.
-    pub is_compressed: bool,
+    pub(crate) is_compressed: bool,
 }
 
 /// A reader that fails once its budget is used, because `tar` reads metadata into memory whole.
@@ -158,13 +163,13 @@ impl<R: Read> Read for Budgeted<'_, R> {
     }
 }
 
-pub fn damaged(reason: impl std::fmt::Display) -> Failure {
+pub(crate) fn damaged(reason: impl std::fmt::Display) -> Failure {
     let message = format!("cannot unpack the backup: {:.300}", text::line(&reason.to_string()));
     Failure::check(Code::ARCHIVE_DAMAGED, message).with_hint("Use a complete copy of the backup.")
 }
 
 /// Passes each part of a backup to `visit`.
-pub fn read(
+pub(crate) fn read(
     mut input: impl Read,
     mut visit: impl FnMut(Part<'_>) -> Result<(), Failure>,
 ) -> Result<Summary, Failure> {

@@ -15,7 +15,10 @@ const ENTRY_BYTES: usize = 128;
 
 /// Adds them to `trailer`. Returns the links elsewhere, which the backup skips, and the number that
 /// did not fit.
-pub fn record(dir: &Path, trailer: &mut Trailer) -> Result<(Vec<PathBuf>, usize), FileError> {
+pub(crate) fn record(
+    dir: &Path,
+    trailer: &mut Trailer,
+) -> Result<(Vec<PathBuf>, usize), FileError> {
     let (links, empty) = contents::links_and_empty_dirs(dir, Group::Worker)?;
     let mut excess = 0;
     let mut bytes = 0;
@@ -56,7 +59,7 @@ fn portable(dir: &Path, name: &Path, target: PathBuf) -> PathBuf {
 }
 
 /// Creates them in `dir`. This comes after all files, so that none is written through a link.
-pub fn create(dir: &Path, trailer: &Trailer) -> io::Result<()> {
+pub(crate) fn create(dir: &Path, trailer: &Trailer) -> io::Result<()> {
     let invalid = || io::Error::other("it has a link or a directory outside the worker's");
     let place = |text: &str| {
         let name = Trailer::decode_path(text).ok_or_else(invalid)?;

@@ -1,10 +1,13 @@
-//! What a backup holds, and its file (`docs/spec/storage.md`, "Backups").
+//! Backs a node up to one file, and restores it (`docs/spec/storage.md`, "Backups").
 
-pub mod contents;
-pub mod copy;
-pub mod damage;
-pub mod format;
-pub mod links;
+mod contents;
+mod copy;
+mod create;
+mod damage;
+mod format;
+mod links;
+mod peers;
+mod restore;
 mod worker;
 
 use std::io;
@@ -12,6 +15,11 @@ use std::path::Path;
 
 use ganglion_base::files::FileError;
 
-pub fn io_error(verb: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
+pub use self::create::{Created, create};
+pub use self::damage::{LISTED_MAX, beside_store};
+pub use self::format::SCHEMA;
+pub use self::restore::{Restore, Unpacked};
+
+fn io_error(verb: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
     move |source| FileError::Io { verb, path: path.into(), source }
 }

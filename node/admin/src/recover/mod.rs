@@ -25,7 +25,9 @@ pub use self::history::damaged_files;
 const ROUNDS: usize = 4;
 
 /// What the operator asks for.
+#[derive(Debug)]
 pub struct Options {
+    /// Whether nothing may be changed.
     pub dry_run: bool,
     /// The epoch whose damaged fork proof is to be quarantined.
     pub clear_fork: Option<u64>,
@@ -34,20 +36,26 @@ pub struct Options {
 }
 
 /// A problem and its remedy.
+#[derive(Debug)]
 pub struct Finding {
+    /// What is wrong.
     pub problem: String,
+    /// What the repair does about it, or what the operator must do.
     pub remedy: String,
     /// The error code to report if the problem cannot be repaired here.
     pub unrepairable: Option<Code>,
 }
 
-#[derive(Default)]
+/// The problems in a node's data, and the steps that repair them.
+#[derive(Debug, Default)]
 pub struct Diagnosis {
+    /// The problems, in the order in which they were found.
     pub findings: Vec<Finding>,
     steps: Vec<Step>,
 }
 
 impl Diagnosis {
+    /// Whether [`repair`] has anything to do.
     pub const fn has_repairs(&self) -> bool {
         !self.steps.is_empty()
     }
@@ -100,17 +108,25 @@ pub fn repair(
         ))
 }
 
-/// Diagnoses an unpacked backup, which has no tables yet.
-pub fn diagnose_unpacked(
+/// Repairs an unpacked backup, which has no tables yet, and warns of each problem.
+pub(crate) fn repair_unpacked<P: Progress>(
     dir: &Path,
-    manifest: &Manifest,
-    progress: &mut dyn Progress,
-) -> Result<Diagnosis, Failure> {
-    let mut diagnosis = history::check_unpacked(dir, manifest, progress)?;
+    manifest: &Arc<Manifest>,
+    progress: impl Fn() -> P,
+) -> Result<(), Failure> {
+    let warn = |diagnosis: &Diagnosis| {
+        for Finding { problem, remedy, .. } in &diagnosis.findings {
+            progress().note(&format!("Warning: {problem}; {remedy}."));
+        }
+        Ok(())
+    };
+    let mut diagnosis = history::check_unpacked(dir, manifest, &mut progress())?;
     diagnosis.step(Step::Rebuild);
-    Ok(diagnosis)
+    warn(&diagnosis)?;
+    repair(dir, manifest, &mut diagnosis, &mut progress(), warn).map(drop)
 }
 
+/// Checks a stopped node's history, signing records and fork proofs, and plans their repair.
 pub fn diagnose(
     config: &Config,
     manifest: &Arc<Manifest>,

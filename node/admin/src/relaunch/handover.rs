@@ -66,6 +66,7 @@ impl Request {
         serde_json::from_str(&text).ok()
     }
 
+    /// Stores the request and the successor's manifest in `dir`, and forgets an earlier rejection.
     pub fn write(&self, dir: &Path, successor: &Manifest) -> Result<(), Failure> {
         let _lock = lock_settings(dir)?;
         remove(&dir.join(REJECTED))?;

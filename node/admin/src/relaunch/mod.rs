@@ -14,6 +14,7 @@ use ganglion_types::Manifest;
 /// Maximum number of differences listed in an error.
 const DIFFERENCES_SHOWN: usize = 8;
 
+/// Loads a manifest, which must be that of a successor.
 pub fn load(file: &Path) -> Result<Manifest, Failure> {
     let manifest = manifest::load(file)?;
     match manifest.succession() {
@@ -22,6 +23,7 @@ pub fn load(file: &Path) -> Result<Manifest, Failure> {
     }
 }
 
+/// Checks that `successor` continues the parent's ledger.
 pub fn verify(parent: &State, successor: &Manifest) -> Result<(), Failure> {
     parent.check_successor(successor).map_err(|error| mismatch(&error))
 }

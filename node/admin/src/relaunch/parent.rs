@@ -27,7 +27,9 @@ const HALTED_AFTER: u64 = 3;
 const PAGE_WAIT: Duration = Duration::from_secs(65);
 
 /// A node's copy of the subnet that is relaunched.
+#[derive(Debug)]
 pub struct Parent {
+    /// The ledger after the last epoch that the node has.
     pub state: State,
     /// `None` for a stopped node.
     status: Option<Status>,
@@ -58,6 +60,7 @@ pub fn role_of(config: &Config, manifest: &Manifest, progress: &mut dyn Progress
 }
 
 impl Parent {
+    /// Reads the ledger through a running node's API, or from a stopped node's files.
     pub fn read(
         config: &Config,
         manifest: &Arc<Manifest>,
@@ -142,6 +145,7 @@ impl Parent {
         })
     }
 
+    /// Fails if the node sees signs that the subnet still runs.
     pub fn require_halted(&self) -> Result<(), Failure> {
         let Some(evidence) = self.liveness_evidence() else { return Ok(()) };
         Err(Failure::check(Code::NOT_HALTED, evidence))

@@ -76,6 +76,7 @@ impl fmt::Display for Service {
 }
 
 impl Service {
+    /// The service `ganglion-NAME`, which need not exist.
     pub fn named(name: &str) -> Self {
         Self(format!("{PREFIX}{name}"))
     }
@@ -84,6 +85,7 @@ impl Service {
         format!("{self}.service")
     }
 
+    /// The path at which its unit is installed.
     pub fn unit_file(&self) -> String {
         format!("{UNITS}/{}", self.unit())
     }
@@ -96,6 +98,7 @@ impl Service {
         format!("{SECRETS}/{self}.env")
     }
 
+    /// Whether its unit passes the hotkey's password as a credential.
     pub fn supplies_password(&self) -> bool {
         files::read_system(self.unit_file())
             .is_some_and(|unit| unit.contains("\nLoadCredential=password:"))
@@ -123,12 +126,14 @@ impl Service {
         })
     }
 
+    /// Whether systemd has a unit of this name, whoever installed it.
     pub fn exists(&self) -> bool {
         let dirs =
             [UNITS, "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system"];
         dirs.iter().any(|dir| Path::new(dir).join(self.unit()).symlink_metadata().is_ok())
     }
 
+    /// Whether it runs now.
     pub fn is_active(&self) -> bool {
         let words = ["systemctl", "is-active", &self.unit()];
         let queried = Command::new(words[0]).args(&words[1..]).output();
@@ -136,6 +141,7 @@ impl Service {
         queried.is_ok_and(|output| output.status.success()) || as_root(&words, &[]).is_ok()
     }
 
+    /// The end of what it logged in the last minute; empty if the journal cannot be read.
     pub fn last_lines(&self) -> String {
         let words =
             ["journalctl", "--lines=12", "--output=cat", "--since=-1min", "--unit", &self.unit()];
@@ -175,6 +181,7 @@ impl Service {
         as_root(&["systemctl", "daemon-reload"], &[]).map(drop)
     }
 
+    /// Stops and disables it, and deletes its files.
     pub fn remove(&self) -> Result<(), Failure> {
         // These commands fail for a partly installed unit, which is harmless unless it still runs.
         let stopped = as_root(&["systemctl", "stop", &self.unit()], &[]);

@@ -50,7 +50,9 @@ pub struct Unit<'a> {
     config: &'a Config,
     account: Account,
     program: PathBuf,
+    /// The working directory, if the worker needs a certain one.
     pub directory: Option<PathBuf>,
+    /// What the service keeps of the user's environment.
     pub variables: Environment,
     has_password: bool,
     is_competition: bool,
@@ -154,6 +156,7 @@ pub fn with_key(
 }
 
 impl<'a> Unit<'a> {
+    /// Gathers the inputs from the settings and this process. `variables` names further ones to keep.
     pub fn new(
         service: &'a Service,
         (config, manifest): (&'a Config, &Manifest),
@@ -172,6 +175,7 @@ impl<'a> Unit<'a> {
         })
     }
 
+    /// Returns the text of the unit file.
     pub fn render(&self) -> Result<String, Failure> {
         let service = self.service;
         let dir = canonical(&self.config.data_dir);
@@ -330,6 +334,7 @@ impl<'a> Unit<'a> {
         let _ = command.output();
     }
 
+    /// The risks of running this node as a service.
     pub fn warnings(&self) -> impl Iterator<Item = &'static str> {
         let as_root = "the node belongs to root, from whom no file can be hidden; better join as an ordinary user";
         let temporary =

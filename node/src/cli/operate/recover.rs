@@ -1,13 +1,9 @@
 //! `ganglion recover`: reports damage in a stopped node's data, and has it repaired.
 
-use std::path::Path;
-use std::sync::Arc;
-
 use clap::Args;
-use ganglion_admin::recover::{Diagnosis, Finding, Options, diagnose, diagnose_unpacked, repair};
+use ganglion_admin::recover::{Diagnosis, Finding, Options, diagnose, repair};
 use ganglion_base::exit::Failure;
-use ganglion_types::Manifest;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
@@ -37,6 +33,20 @@ pub(crate) struct RecoverArgs {
     node: NodeArgs,
 }
 
+#[derive(Serialize)]
+struct Report<'a> {
+    dry_run: bool,
+    findings: Vec<FindingReport<'a>>,
+    put_aside: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct FindingReport<'a> {
+    what: &'a str,
+    then: &'a str,
+    mended: bool,
+}
+
 pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     let dir = &config.data_dir;
@@ -55,14 +65,14 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
     }
 
     if global.json {
-        output::print_json(&json!({
-            "schema": "ganglion/recover/1",
-            "dry_run": args.dry_run,
-            "findings": diagnosis.findings.iter().map(|finding| json!({
-                "what": finding.problem, "then": finding.remedy, "mended": finding.unrepairable.is_none() && !args.dry_run,
-            })).collect::<Vec<_>>(),
-            "put_aside": kept,
-        }))?;
+        let findings = diagnosis.findings.iter().map(|finding| FindingReport {
+            what: &finding.problem,
+            then: &finding.remedy,
+            mended: finding.unrepairable.is_none() && !args.dry_run,
+        });
+        let report =
+            Report { dry_run: args.dry_run, findings: findings.collect(), put_aside: kept };
+        output::print_json(&output::tagged("ganglion/recover/1", report))?;
     } else if !args.dry_run && diagnosis.has_repairs() {
         for path in &kept {
             output::print(&format!("quarantined: {path}\n"))?;
@@ -78,19 +88,6 @@ pub(crate) fn run(global: &Global, args: &RecoverArgs) -> Result<(), Failure> {
         }
         _ => Ok(()),
     }
-}
-
-/// Repairs an unpacked backup, which has no tables yet, and warns of each problem.
-pub(crate) fn repair_unpacked(dir: &Path, manifest: &Arc<Manifest>) -> Result<(), Failure> {
-    let warn = |diagnosis: &Diagnosis| {
-        for Finding { problem, remedy, .. } in &diagnosis.findings {
-            output::note(&format!("Warning: {problem}; {remedy}."));
-        }
-        Ok(())
-    };
-    let mut diagnosis = diagnose_unpacked(dir, manifest, &mut Meter::new())?;
-    warn(&diagnosis)?;
-    repair(dir, manifest, &mut diagnosis, &mut Meter::new(), warn).map(drop)
 }
 
 fn report(diagnosis: &Diagnosis, dry_run: bool) -> Result<(), Failure> {

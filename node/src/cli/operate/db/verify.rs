@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_admin::backup::damage::beside_store;
+use ganglion_admin::backup::beside_store;
 use ganglion_admin::recover::damaged_files;
 use ganglion_admin::relaunch::handover;
 use ganglion_base::diagnostics::{Code, Diagnostic};
@@ -11,7 +11,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text::counted;
 use ganglion_persist::verify::{Verified, Walk, verify};
 use ganglion_storage::{OpenError, Recovered, SigningStatus};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
@@ -101,22 +101,42 @@ fn signing_fault(found: &Recovered) -> Option<Diagnostic> {
     }
 }
 
+#[derive(Serialize)]
+struct Report<'a> {
+    holds: bool,
+    epochs: u64,
+    epochs_with_items: u64,
+    items: u64,
+    certificates: u64,
+    certificates_of_unknown_committee: u64,
+    result_rows: u64,
+    state_rows: u64,
+    snapshots: u64,
+    wrong: Vec<Fault<'a>>,
+}
+
+#[derive(Serialize)]
+struct Fault<'a> {
+    what: &'a str,
+    cure: &'a str,
+}
+
 fn report(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result<(), Failure> {
     if global.json {
-        output::print_json(&json!({
-            "schema": "ganglion/db-verify/1",
-            "holds": faults.is_empty(),
-            "epochs": verified.epochs,
-            "epochs_with_items": verified.whole,
-            "items": verified.items,
-            "certificates": verified.certificates,
-            "certificates_of_unknown_committee": verified.committee_unknown,
-            "result_rows": verified.results,
-            "state_rows": verified.state_rows,
-            "snapshots": verified.snapshots,
-            "wrong": faults.iter().map(|fault| json!({"what": fault.sentence, "cure": fault.cure}))
-                .collect::<Vec<_>>(),
-        }))?;
+        let wrong = faults.iter().map(|fault| Fault { what: &fault.sentence, cure: &fault.cure });
+        let report = Report {
+            holds: faults.is_empty(),
+            epochs: verified.epochs,
+            epochs_with_items: verified.whole,
+            items: verified.items,
+            certificates: verified.certificates,
+            certificates_of_unknown_committee: verified.committee_unknown,
+            result_rows: verified.results,
+            state_rows: verified.state_rows,
+            snapshots: verified.snapshots,
+            wrong: wrong.collect(),
+        };
+        output::print_json(&output::tagged("ganglion/db-verify/1", report))?;
     } else {
         let mut text = format!(
             "checked {}, {} with items ({}); {}, {}, {} of state, {}\n",

@@ -2,24 +2,18 @@
 //! node at its new address.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
-use std::time::Duration;
 
-use ed25519_dalek::SigningKey;
 use ganglion_api::states::NodeRole;
-use ganglion_base::exit::Failure;
+use ganglion_api::types::Peer;
+use ganglion_api::{Client, reachable};
+use ganglion_config::keys::KeyFile;
+use ganglion_config::settings::Config;
 use ganglion_p2p as p2p;
+use ganglion_runtime::node::NodeError;
 use ganglion_storage::Store;
-use ganglion_types::{Body, Canonical as _, Item, PeerRecord, SubnetId, limits};
-
-use crate::api::types::Peer;
-use crate::api::{Client, reachable};
-use crate::config::Config;
-use crate::keys::KeyFile;
-use crate::node::NodeError;
+use ganglion_types::{Body, Canonical as _, Item, PeerRecord, limits};
 
 const ADDRESSES_PER_PEER: usize = 2;
-const CONNECT_TIME: Duration = Duration::from_secs(10);
 
 fn decode(record: &[u8]) -> Option<PeerRecord> {
     match Item::from_bytes(record, limits::ITEM_BYTES).ok()?.body() {
@@ -29,7 +23,7 @@ fn decode(record: &[u8]) -> Option<PeerRecord> {
 }
 
 /// Puts a backup's peer records into the tables. The node verifies and dials them when it starts.
-pub(crate) fn store(mut store: Store, records: &[String]) -> Result<(), NodeError> {
+pub(super) fn store(mut store: Store, records: &[String]) -> Result<(), NodeError> {
     for bytes in records.iter().filter_map(|record| hex::decode(record).ok()) {
         if let Some(record) = decode(&bytes) {
             store.put_peer(*record.signer.as_bytes(), record.expires, &bytes)?;
@@ -69,35 +63,4 @@ pub(super) fn addresses(config: &Config, records: &[Vec<u8>]) -> Vec<String> {
     }
     all.truncate(p2p::limits::BOOTNODES_MAX);
     all
-}
-
-/// Returns those of `addresses` whose peers are the first to answer as nodes of `subnet`.
-pub(crate) fn answering(subnet: SubnetId, addresses: &[String]) -> Result<Vec<String>, Failure> {
-    if addresses.is_empty() {
-        return Ok(Vec::new());
-    }
-    let mut secret = [0; 32];
-    getrandom::fill(&mut secret).map_err(Failure::no_randomness)?;
-    let settings = p2p::Config {
-        bootnodes: addresses.iter().take(p2p::limits::BOOTNODES_MAX).cloned().collect(),
-        discover: false,
-        is_listed: false,
-        ..p2p::Config::new(SigningKey::from_bytes(&secret), subnet)
-    };
-    crate::cli::common::runtime::runtime()?.block_on(async {
-        let (network, _events) = p2p::start(settings).await.map_err(NodeError::from)?;
-        // `agent` is set once a peer has identified this subnet.
-        let identified = || -> BTreeMap<String, Vec<String>> {
-            let peers = network.peers().into_iter().filter(|peer| peer.agent.is_some());
-            peers.map(|peer| (peer.peer_id, peer.addresses)).collect()
-        };
-        let first = async { while identified().is_empty() && network.peers_changed().await {} };
-        let _ = tokio::time::timeout(CONNECT_TIME, first).await;
-        let found = identified();
-        network.shutdown();
-        let answers = |address: &&String| {
-            found.iter().any(|(id, known)| address.ends_with(id) || known.contains(address))
-        };
-        Ok(addresses.iter().filter(answers).cloned().collect())
-    })
 }
