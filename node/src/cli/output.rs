@@ -14,7 +14,6 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{Access, FileError};
 use ganglion_base::{OutputFile, text};
-use ganglion_types::Rao;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -183,16 +182,6 @@ pub(crate) fn one_line_cell(cell: Cell) -> Cell {
     }
 }
 
-/// Encodes an amount as a JSON number up to 2^53, and as a string above that, where some parsers
-/// lose precision.
-#[must_use]
-pub fn rao_json(amount: Rao) -> Value {
-    match amount.get() {
-        exact @ 0..=0x20_0000_0000_0000 => exact.into(),
-        large => large.to_string().into(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -213,11 +202,5 @@ mod tests {
     fn keeps_the_empty_style_of_a_table_without_colours() {
         let cell = "\u{1b}[m 0.0015 \u{1b}[m";
         assert_eq!(keeping_styles(cell, is_table_style, text::lines), cell);
-    }
-
-    #[test]
-    fn amounts_above_two_to_the_53_are_text() {
-        assert_eq!(rao_json(Rao::new(1 << 53)), Value::from(1_u64 << 53));
-        assert_eq!(rao_json(Rao::new((1 << 53) + 1)), Value::from("9007199254740993"));
     }
 }

@@ -10,7 +10,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_storage::{DirectoryLock, Holder};
-use serde_json::json;
+use serde::Serialize;
 
 use super::common::settings;
 use crate::api::types::Status;
@@ -99,8 +99,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
         output::note(&format!("The worker will run in {}.", dir.display()));
     }
 
-    let mut report = report(&service, !args.print);
-    report["unit"] = text.as_str().into();
+    let report = report(&service, !args.print, Some(&text));
     if args.print {
         unit.private_files().for_each(|what| output::note(&format!("The unit expects {what}.")));
         return if global.json { output::print_json(&report) } else { output::print(&text) };
@@ -141,13 +140,19 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     ))
 }
 
-fn report(service: &Service, installed: bool) -> serde_json::Value {
-    json!({
-        "schema": "ganglion/service/1",
-        "service": service.to_string(),
-        "file": service.unit_file(),
-        "installed": installed,
-    })
+#[derive(Serialize)]
+struct Report<'a> {
+    service: String,
+    file: String,
+    installed: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unit: Option<&'a str>,
+}
+
+fn report(service: &Service, installed: bool, unit: Option<&str>) -> impl Serialize {
+    let report =
+        Report { service: service.to_string(), file: service.unit_file(), installed, unit };
+    output::tagged("ganglion/service/1", report)
 }
 
 fn require_free(service: &Service, config: &Config) -> Result<(), Failure> {
@@ -208,7 +213,7 @@ fn uninstall(global: &Global, node: &NodeArgs) -> Result<(), Failure> {
     systemd::require_access()?;
     service.remove()?;
     if global.json {
-        return output::print_json(&report(&service, false));
+        return output::print_json(&report(&service, false, None));
     }
     output::print(&format!(
         "Removed the service {service}. The node's data stays in {}.\n",

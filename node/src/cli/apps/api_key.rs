@@ -6,12 +6,14 @@ use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_gateway::keys::{self, ApiKey};
-use serde_json::json;
+use ganglion_gateway::keys::{self, ApiKey, KeyUsage};
+use serde::Serialize;
 
 use crate::cli::common::tables::Rows;
 use crate::cli::{Global, output};
 use crate::units;
+
+const SCHEMA: &str = "ganglion/api-key/1";
 
 /// Create, list and revoke the API keys of a node's gateway
 #[derive(Debug, Args)]
@@ -62,6 +64,18 @@ enum ApiKeyCommand {
     },
 }
 
+#[derive(Serialize)]
+struct Created<'a> {
+    name: String,
+    key: &'a str,
+}
+
+#[derive(Serialize)]
+struct Revoked {
+    name: String,
+    revoked: bool,
+}
+
 pub(crate) fn run(global: &Global, args: ApiKeyArgs) -> Result<(), Failure> {
     let dir = args.data_dir.map_or_else(|| global.home().node(&args.node), Ok)?;
     if !dir.is_dir() {
@@ -76,9 +90,7 @@ pub(crate) fn run(global: &Global, args: ApiKeyArgs) -> Result<(), Failure> {
         ApiKeyCommand::Create { name, rate, concurrency } => {
             let key = keys::create(&dir, &name, rate, concurrency)?;
             if global.json {
-                return output::print_json(
-                    &json!({"schema": "ganglion/api-key/1", "name": name, "key": key}),
-                );
+                return output::print_json(&output::tagged(SCHEMA, Created { name, key: &key }));
             }
             output::note("Save this key now; it cannot be shown again.");
             output::print(&format!("{key}\n"))
@@ -87,13 +99,29 @@ pub(crate) fn run(global: &Global, args: ApiKeyArgs) -> Result<(), Failure> {
         ApiKeyCommand::Revoke { name } => {
             keys::revoke(&dir, &name)?;
             if global.json {
-                return output::print_json(
-                    &json!({"schema": "ganglion/api-key/1", "name": name, "revoked": true}),
-                );
+                return output::print_json(&output::tagged(
+                    SCHEMA,
+                    Revoked { name, revoked: true },
+                ));
             }
             output::print(&format!("Revoked {name}.\n"))
         }
     }
+}
+
+#[derive(Serialize)]
+struct Listing<'a> {
+    keys: Vec<ListedKey<'a>>,
+}
+
+#[derive(Serialize)]
+struct ListedKey<'a> {
+    name: &'a str,
+    created_ms: u64,
+    revoked: bool,
+    rate: Option<u32>,
+    concurrency: Option<u32>,
+    usage: KeyUsage,
 }
 
 fn list(global: &Global, dir: &Path) -> Result<(), Failure> {
@@ -101,14 +129,16 @@ fn list(global: &Global, dir: &Path) -> Result<(), Failure> {
     let usage = keys::usage(dir)?;
     let used = |key: &ApiKey| usage.get(&key.hash).copied().unwrap_or_default();
     if global.json {
-        let rows = keys.iter().map(|key| {
-            json!({
-                "name": key.name, "created_ms": key.created_ms, "revoked": key.revoked,
-                "rate": key.rate, "concurrency": key.concurrency, "usage": used(key),
-            })
+        let rows = keys.iter().map(|key| ListedKey {
+            name: &key.name,
+            created_ms: key.created_ms,
+            revoked: key.revoked,
+            rate: key.rate,
+            concurrency: key.concurrency,
+            usage: used(key),
         });
-        let rows: Vec<_> = rows.collect();
-        return output::print_json(&json!({"schema": "ganglion/api-keys/1", "keys": rows}));
+        let report = Listing { keys: rows.collect() };
+        return output::print_json(&output::tagged("ganglion/api-keys/1", report));
     }
     if keys.is_empty() {
         return output::print(

@@ -8,7 +8,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::footprint::{self, JsonCosts};
 use ganglion_base::{files, text};
 use ganglion_gateway::receipt::{self, ReceiptError};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::{Global, output};
 use crate::units;
@@ -47,6 +47,15 @@ fn read(path: &Path, memory: &mut u64) -> Result<String, Failure> {
     Ok(body)
 }
 
+#[derive(Serialize)]
+struct Report {
+    valid: bool,
+    route: &'static str,
+    hotkey: String,
+    subnet: String,
+    time_ms: u64,
+}
+
 pub(crate) fn run(global: &Global, command: ReceiptCommand) -> Result<(), Failure> {
     let ReceiptCommand::Verify { request, response, subnet } = command;
     let mut memory = 0;
@@ -61,10 +70,14 @@ pub(crate) fn run(global: &Global, command: ReceiptCommand) -> Result<(), Failur
     let receipt::Verified { route, hotkey, subnet, time } =
         verified.map_err(|error| Failure::check(Code::RECEIPT_INVALID, error.to_string()))?;
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/receipt/1", "valid": true, "route": route.path(),
-            "hotkey": hotkey.to_string(), "subnet": subnet.to_hex(), "time_ms": time,
-        }));
+        let report = Report {
+            valid: true,
+            route: route.path(),
+            hotkey: hotkey.to_string(),
+            subnet: subnet.to_hex(),
+            time_ms: time,
+        };
+        return output::print_json(&output::tagged("ganglion/receipt/1", report));
     }
     output::print(&format!(
         "The receipt is valid.\nminer   {hotkey}\nsubnet  {}\nroute   {}\nsigned  {}\n",

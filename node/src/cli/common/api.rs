@@ -1,4 +1,4 @@
-//! Shared by the commands that query a node: API flags and table formatting.
+//! The flags that select the node to query, and the client that they lead to.
 
 use std::path::PathBuf;
 
@@ -211,10 +211,7 @@ pub(crate) fn with_hint(error: ApiError, status: u16, hint: &str) -> Failure {
 
 #[cfg(test)]
 mod tests {
-    use super::super::tables::{Rows, share, short_units};
     use super::*;
-    use crate::api::types::Amount;
-    use comfy_table::Cell;
 
     #[test]
     fn wildcard_address_maps_to_loopback() {
@@ -228,25 +225,8 @@ mod tests {
     }
 
     #[test]
-    fn abbreviates_amounts_shares_and_addresses() {
-        assert_eq!(short_units(Amount(12_345_678_901)), "12.3456");
-        assert_eq!(short_units(Amount(99_999)), "<0.0001");
-        assert_eq!(short_units(Amount(0)), "0");
-        assert_eq!(share(0), "0");
-        assert_eq!(share(65_535), "1");
-        assert_eq!(share(32_768), "0.5000");
+    fn abbreviates_addresses() {
         assert_eq!(short("5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu"), "5FA9nQ..TTpu");
         assert_eq!(short("short"), "short");
-    }
-
-    #[test]
-    fn right_aligns_numbers() {
-        let mut rows = Rows::new(&[">UID", "NAME"]);
-        rows.add([Cell::new(7), Cell::new("x")]);
-        rows.add([Cell::new(1_000), Cell::new("y")]);
-        let text = rows.render();
-        let lines: Vec<&str> = text.lines().collect();
-        assert_eq!(lines.len(), 3);
-        assert_eq!(lines[1].find('7'), lines[2].rfind('0'));
     }
 }

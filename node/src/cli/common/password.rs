@@ -1,4 +1,4 @@
-//! The flags with which a command unlocks keys, and the search for a key by name.
+//! The flags with which a command unlocks keys.
 
 use std::path::PathBuf;
 

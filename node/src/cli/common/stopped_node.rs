@@ -1,4 +1,4 @@
-//! Flags that select a stopped node, for commands that work on its files.
+//! For commands that work on a node's files: the flags that select it, its store and its status.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

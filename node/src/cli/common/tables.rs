@@ -106,3 +106,29 @@ pub(crate) fn wrapped(paragraph: &str) -> String {
     text.push('\n');
     text
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn abbreviates_amounts_and_shares() {
+        assert_eq!(short_units(Amount(12_345_678_901)), "12.3456");
+        assert_eq!(short_units(Amount(99_999)), "<0.0001");
+        assert_eq!(short_units(Amount(0)), "0");
+        assert_eq!(share(0), "0");
+        assert_eq!(share(65_535), "1");
+        assert_eq!(share(32_768), "0.5000");
+    }
+
+    #[test]
+    fn right_aligns_numbers() {
+        let mut rows = Rows::new(&[">UID", "NAME"]);
+        rows.add([Cell::new(7), Cell::new("x")]);
+        rows.add([Cell::new(1_000), Cell::new("y")]);
+        let text = rows.render();
+        let lines: Vec<&str> = text.lines().collect();
+        assert_eq!(lines.len(), 3);
+        assert_eq!(lines[1].find('7'), lines[2].rfind('0'));
+    }
+}

@@ -9,7 +9,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
 use ganglion_types::extensions::Rules;
-use serde_json::json;
+use serde::Serialize;
 
 use self::templates::{File, Kind};
 use crate::cli::{Global, output};
@@ -88,6 +88,13 @@ pub(crate) fn run(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
     write(global, &args.dir, kind.files(), args.rules, &next)
 }
 
+#[derive(Serialize)]
+struct Report {
+    dir: String,
+    task: String,
+    files: Vec<String>,
+}
+
 /// Writes a project, unless one of its files exists, and reports it with the `next` steps.
 fn write(
     global: &Global,
@@ -117,10 +124,9 @@ fn write(
 
     let shown = dir.display().to_string();
     if global.json {
-        let files: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
-        return output::print_json(
-            &json!({"schema": "ganglion/project/1", "dir": shown, "task": task, "files": files}),
-        );
+        let files = paths.iter().map(|path| path.display().to_string()).collect();
+        let report = Report { dir: shown, task, files };
+        return output::print_json(&output::tagged("ganglion/project/1", report));
     }
     let width = template.iter().map(|file| file.name.len()).max().unwrap_or(0);
     let rows = template.iter().map(|file| format!("  {:width$}  {}\n", file.name, file.about));

@@ -13,7 +13,8 @@ use ganglion_package::{Host, Installed, Packed, Watched, scratch};
 use ganglion_play::{AnswerLog, Entry, Lineup, PLAY_TIME, Standings};
 use ganglion_types::Manifest;
 use ganglion_worker::{Enforcement, Program, Role};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::steps::project::joined::Joined;
 use super::steps::project::lineup::{self, Project};
@@ -446,6 +447,12 @@ fn save_worst(global: &Global, tables: &mut [Standings]) {
     }
 }
 
+#[derive(Serialize)]
+struct Report {
+    ok: bool,
+    tracks: Vec<Value>,
+}
+
 /// Prints the tables, and returns what makes the local run a failure.
 fn report(
     global: &Global,
@@ -463,9 +470,9 @@ fn report(
     let mut tables = tables.unwrap_or_default();
     save_worst(global, &mut tables);
     if global.json {
-        let tracks: Vec<Value> = tables.iter().map(Standings::json).collect();
-        let ok = verdict.is_ok();
-        output::print_json_line(&json!({"schema": "ganglion/dev/1", "ok": ok, "tracks": tracks}))?;
+        let tracks = tables.iter().map(Standings::json).collect();
+        let report = Report { ok: verdict.is_ok(), tracks };
+        output::print_json_line(&output::tagged("ganglion/dev/1", report))?;
     } else {
         tables.iter().try_for_each(|table| output::print(&lineup::text(table)))?;
         let is_alone = !tables.iter().any(Standings::is_compared);

@@ -3,7 +3,7 @@
 use clap::CommandFactory as _;
 use clap_complete::Shell;
 use ganglion_base::exit::Failure;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::{Cli, Global, output};
 
@@ -16,15 +16,19 @@ pub(crate) struct CompletionsArgs {
     shell: Shell,
 }
 
+#[derive(Serialize)]
+struct Report<'a> {
+    shell: String,
+    script: &'a str,
+}
+
 pub(crate) fn run(global: &Global, args: &CompletionsArgs) -> Result<(), Failure> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "ganglion", &mut script);
     let script = String::from_utf8_lossy(&script);
     if global.json {
-        let shell = args.shell.to_string();
-        return output::print_json(
-            &json!({"schema": "ganglion/completions/1", "shell": shell, "script": script}),
-        );
+        let report = Report { shell: args.shell.to_string(), script: &script };
+        return output::print_json(&output::tagged("ganglion/completions/1", report));
     }
     output::print(&script)
 }

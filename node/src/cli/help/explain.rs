@@ -10,7 +10,7 @@ use clap::{Arg, Args, Command};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::most_similar;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::alerts::{self, Alert};
 use super::entries::{self, Condition, Term};
@@ -139,32 +139,57 @@ fn unknown_code(command: &Command, arg: Option<&Arg>, text: &str) -> clap::Error
     error
 }
 
+#[derive(Serialize)]
+struct Report {
+    codes: Vec<Explained>,
+    notices: Vec<Condition>,
+    causes: Vec<Condition>,
+    alerts: Vec<Alert>,
+    terms: Vec<Term>,
+    page: Option<PageText>,
+}
+
+#[derive(Serialize)]
+struct Explained {
+    code: &'static str,
+    area: &'static str,
+    meaning: &'static str,
+    cure: &'static str,
+}
+
+#[derive(Serialize)]
+struct PageText {
+    path: &'static str,
+    text: String,
+}
+
 pub(crate) fn run(global: &Global, args: &ExplainArgs) -> Result<(), Failure> {
     let named = args.code.as_ref();
     if global.json {
         let areas = Code::areas().iter();
         let all = areas.flat_map(|area| area.codes.iter().map(|listed| (area.title, *listed)));
-        let codes: Vec<Value> = all
+        let codes = all
             .filter(|(_, listed)| named.is_none_or(|named| named.error == Some(*listed)))
-            .map(|(area, listed)| value(area, listed))
+            .map(|(area, code)| Explained {
+                code: code.name(),
+                area,
+                meaning: code.meaning(),
+                cure: code.hint(),
+            })
             .collect();
         let page = named.and_then(|named| named.page);
-        return output::print_json(&json!({
-            "schema": "ganglion/explain/1",
-            "codes": codes,
-            "notices": named.map_or_else(entries::notices, |named| named.notices.clone()),
-            "causes": named.map_or_else(entries::causes, |named| named.causes.clone()),
-            "alerts": named.map_or_else(|| Alert::all().collect(), |named| named.alerts.clone()),
-            "terms": named.map_or_else(entries::terms, |named| named.terms.clone()),
-            "page": page.map(|page| json!({"path": page.path, "text": page.text()})),
-        }));
+        let report = Report {
+            codes,
+            notices: named.map_or_else(entries::notices, |named| named.notices.clone()),
+            causes: named.map_or_else(entries::causes, |named| named.causes.clone()),
+            alerts: named.map_or_else(|| Alert::all().collect(), |named| named.alerts.clone()),
+            terms: named.map_or_else(entries::terms, |named| named.terms.clone()),
+            page: page.map(|page| PageText { path: page.path, text: page.text() }),
+        };
+        return output::print_json(&output::tagged("ganglion/explain/1", report));
     }
 
     output::print(&named.map_or_else(list, Named::describe))
-}
-
-fn value(area: &str, code: Code) -> Value {
-    json!({"code": code.name(), "area": area, "meaning": code.meaning(), "cure": code.hint()})
 }
 
 fn describe(code: Code) -> String {

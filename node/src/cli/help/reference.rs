@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use clap::{Command, ValueEnum};
 use ganglion_base::exit::Failure;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::{Global, output};
 use crate::config::SETTINGS;
@@ -30,6 +30,11 @@ enum Page {
     Man,
 }
 
+#[derive(Serialize)]
+struct Report {
+    text: String,
+}
+
 pub(crate) fn run(global: &Global, args: &ReferenceArgs) -> Result<(), Failure> {
     let page = match args.page {
         Page::Cli => super::command_page::render(&program()),
@@ -37,7 +42,7 @@ pub(crate) fn run(global: &Global, args: &ReferenceArgs) -> Result<(), Failure> 
         Page::Man => man()?,
     };
     if global.json {
-        return output::print_json(&json!({"schema": "ganglion/reference/1", "text": page}));
+        return output::print_json(&output::tagged("ganglion/reference/1", Report { text: page }));
     }
     output::print(&page)
 }

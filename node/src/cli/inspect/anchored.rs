@@ -10,7 +10,7 @@ use ganglion_chain::outbox::{Judged, Truth};
 use ganglion_chain::{Anchor, AnchorPayload, ChainPoint, Finality, Found, Publisher};
 use ganglion_consensus::proof::Checkpoint;
 use ganglion_types::{Canonical as _, MerkleProof, SubnetId};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::anchor_chain::{ChainArgs, block_on};
 use crate::api::types::AnchorFound;
@@ -28,24 +28,37 @@ pub(crate) struct AnchoredArgs {
     chain: ChainArgs,
 }
 
+/// An anchor that the chain confirmed.
+#[derive(Serialize)]
+pub(super) struct Anchored {
+    pub(super) chain: String,
+    pub(super) publisher: String,
+    first: u64,
+    last: u64,
+    pub(super) height: u64,
+    pub(super) transaction: String,
+    pub(super) time: Option<u64>,
+    pub(super) checked: Vec<&'static str>,
+    pub(super) not_checked: Vec<&'static str>,
+}
+
 impl AnchoredArgs {
     pub(super) const fn has_publishers(&self) -> bool {
         !self.chain.anchor_publisher.is_empty()
     }
 
-    /// If a chain is given, adds the first valid anchor of the proven cut to `report`.
+    /// If a chain is given, returns the first valid anchor of the proven cut.
     ///
     /// # Errors
     /// Fails if the file or else the chain has no valid anchor.
-    pub(crate) fn check(
+    pub(super) fn check(
         &self,
         subnet: SubnetId,
         proven: Checkpoint,
         proof: &[u8],
-        report: &mut Value,
-    ) -> Result<(), Failure> {
+    ) -> Result<Option<Anchored>, Failure> {
         if self.chain.anchor_rpc.is_none() && !self.has_publishers() {
-            return Ok(());
+            return Ok(None);
         }
         let from_file = self.anchor.as_deref().map(read).transpose()?;
         let chain = self.chain.open(proven.epoch)?;
@@ -56,10 +69,9 @@ impl AnchoredArgs {
             if from_file.is_none()
                 && self.has_publishers()
                 && let Some(claim) = hinted(proof)
-                && let Ok(summary) = verify_anchor(&*chain, &claim, subnet, proven, trusted).await
+                && let Ok(anchored) = verify_anchor(&*chain, &claim, subnet, proven, trusted).await
             {
-                merge_into_report(report, &summary);
-                return Ok(());
+                return Ok(Some(anchored));
             }
 
             let claims = match from_file {
@@ -76,10 +88,7 @@ impl AnchoredArgs {
             let mut reason = "the file contains no anchors".to_owned();
             for claim in &claims {
                 match verify_anchor(&*chain, claim, subnet, proven, trusted).await {
-                    Ok(summary) => {
-                        merge_into_report(report, &summary);
-                        return Ok(());
-                    }
+                    Ok(anchored) => return Ok(Some(anchored)),
                     Err(last) => reason = last,
                 }
             }
@@ -139,14 +148,14 @@ fn verification_failure(reason: &str) -> Failure {
     Failure::check(Code::ANCHOR_REFUSED, message)
 }
 
-/// Verifies one anchor on the chain. Returns its JSON summary, or the reason why it is invalid.
+/// Verifies one anchor on the chain. The error is the reason why it is invalid.
 async fn verify_anchor(
     chain: &dyn Anchor,
     claim: &AnchorFound,
     subnet: SubnetId,
     proven: Checkpoint,
     trusted: &[Publisher],
-) -> Result<Value, String> {
+) -> Result<Anchored, String> {
     let undecodable = |what: &str| format!("cannot decode {what} of the anchor");
     let payload = hex::decode(&claim.payload).map_err(|_| undecodable("the payload"))?;
     let payload = AnchorPayload::from_bytes(&payload).map_err(|error| error.to_string())?;
@@ -191,29 +200,15 @@ async fn verify_anchor(
         ));
     }
 
-    Ok(json!({
-        "chain": chain.chain().as_str(),
-        "publisher": verified.publisher.to_string(),
-        "first": payload.first().get(),
-        "last": payload.last().get(),
-        "height": point.height,
-        "transaction": format!("0x{}", hex::encode(point.transaction)),
-        "time": verified.time,
-        "checked": verified.checked,
-        "not_checked": verified.not_checked,
-    }))
-}
-
-/// Merges a verified anchor's `checked` and `not_checked` lists into the report.
-fn merge_into_report(report: &mut Value, summary: &Value) {
-    let mut checked = report["checked"].as_array().cloned().unwrap_or_default();
-    checked.push("the anchor names the proven cut, by its id or by its path in the range".into());
-    checked.extend(summary["checked"].as_array().cloned().unwrap_or_default());
-    let mut not_checked = report["not_checked"].as_array().cloned().unwrap_or_default();
-    // The last entry says that anchoring was not checked, which is no longer true.
-    not_checked.pop();
-    not_checked.extend(summary["not_checked"].as_array().cloned().unwrap_or_default());
-    report["anchor"] = summary.clone();
-    report["checked"] = checked.into();
-    report["not_checked"] = not_checked.into();
+    Ok(Anchored {
+        chain: chain.chain().as_str().into(),
+        publisher: verified.publisher.to_string(),
+        first: payload.first().get(),
+        last: payload.last().get(),
+        height: point.height,
+        transaction: format!("0x{}", hex::encode(point.transaction)),
+        time: verified.time,
+        checked: verified.checked,
+        not_checked: verified.not_checked,
+    })
 }

@@ -11,9 +11,9 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::address::can_sign;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use crate::api::types::{RegistryPoint, RegistryView};
+use crate::api::types::{Amount, RegistryPoint, RegistryView};
 use crate::cli::common::api::{ApiArgs, hotkey, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::Rows;
@@ -138,7 +138,8 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         output::note("A subnet needs registry.max_uids in its manifest to follow over 1024 uids.");
     }
     if global.json {
-        return output::print_json(&report(&registry, &listed));
+        let report = report(&registry, &listed);
+        return output::print_json(&output::tagged("ganglion/external-registry/1", report));
     }
     output::print(&text(&registry, &listed))
 }
@@ -232,30 +233,45 @@ fn text(registry: &ExternalRegistry, listed: &[ListedMember]) -> String {
     )
 }
 
-fn report(registry: &ExternalRegistry, listed: &[ListedMember]) -> Value {
-    let members: Vec<Value> = listed
-        .iter()
-        .map(|entry| {
-            json!({
-                "uid": entry.member.uid.get(),
-                "hotkey": entry.member.hotkey.to_string(),
-                "coldkey": entry.member.coldkey.to_string(),
-                "stake_rao": output::rao_json(entry.member.stake),
-                "permit": entry.member.permit,
-                "registered_at": entry.member.registered_at,
-                "standing": permit_label(entry.standing),
-            })
-        })
-        .collect();
-    json!({
-        "schema": "ganglion/external-registry/1",
-        "genesis": registry.genesis().to_hex(),
-        "height": registry.height(),
-        "block": registry.block().to_hex(),
-        "netuid": registry.netuid(),
-        "digest": registry.digest().to_hex(),
-        "members": members,
-    })
+#[derive(Serialize)]
+struct Report {
+    genesis: String,
+    height: u64,
+    block: String,
+    netuid: u16,
+    digest: String,
+    members: Vec<MemberReport>,
+}
+
+#[derive(Serialize)]
+struct MemberReport {
+    uid: u16,
+    hotkey: String,
+    coldkey: String,
+    stake_rao: Amount,
+    permit: bool,
+    registered_at: u64,
+    standing: &'static str,
+}
+
+fn report(registry: &ExternalRegistry, listed: &[ListedMember]) -> Report {
+    let members = listed.iter().map(|ListedMember { member, standing, .. }| MemberReport {
+        uid: member.uid.get(),
+        hotkey: member.hotkey.to_string(),
+        coldkey: member.coldkey.to_string(),
+        stake_rao: Amount(member.stake.get()),
+        permit: member.permit,
+        registered_at: member.registered_at,
+        standing: permit_label(*standing),
+    });
+    Report {
+        genesis: registry.genesis().to_hex(),
+        height: registry.height(),
+        block: registry.block().to_hex(),
+        netuid: registry.netuid(),
+        digest: registry.digest().to_hex(),
+        members: members.collect(),
+    }
 }
 
 #[cfg(test)]
@@ -279,10 +295,9 @@ mod tests {
         let registry = ExternalRegistry::new(Digest::new([1; 32]), block, 11, members).unwrap();
         let listed = registry.listed(&BTreeSet::from([Hotkey::new([1; 32])]));
         let report = report(&registry, &listed);
-        let standings: Vec<&Value> =
-            report["members"].as_array().unwrap().iter().map(|entry| &entry["standing"]).collect();
+        let standings: Vec<_> = report.members.iter().map(|member| member.standing).collect();
         assert_eq!(standings, ["permitted", "key unproven", "not permitted"]);
-        assert_eq!(report["digest"], registry.digest().to_hex());
+        assert_eq!(report.digest, registry.digest().to_hex());
         assert!(key_scheme_warning(&registry).is_some_and(|warning| warning.contains("sr25519")));
         let text = text(&registry, &listed);
         assert!(text.contains(&registry.digest().to_hex()), "{text}");

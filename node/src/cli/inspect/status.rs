@@ -12,7 +12,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::text::{self, counted};
 use ganglion_runtime::status::condition::missing_text;
 use ganglion_runtime::status::connectivity::{reached_text, unreachable_text};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::api::Client;
 use crate::api::rounds::Rounds;
@@ -44,12 +44,17 @@ pub(crate) struct StatusArgs {
     api: ApiArgs,
 }
 
+#[derive(Serialize)]
+struct Liveness {
+    live: bool,
+}
+
 pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     if args.live {
         client.live()?;
         if global.json {
-            return output::print_json(&json!({"schema": "ganglion/live/1", "live": true}));
+            return output::print_json(&output::tagged("ganglion/live/1", Liveness { live: true }));
         }
         return output::print("live\n");
     }

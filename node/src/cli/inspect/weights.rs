@@ -4,7 +4,7 @@ use clap::Args;
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::api::types::{EpochDetail, WeightsRow};
 use crate::cli::common::api::{ApiArgs, short, with_hint};
@@ -27,6 +27,14 @@ pub(crate) struct WeightsArgs {
     /// Epoch number [default: the latest]
     #[arg(long, value_name = "EPOCH")]
     epoch: Option<u64>,
+}
+
+#[derive(Serialize)]
+struct Report<'a> {
+    epoch: u64,
+    weights: Vec<&'a WeightsRow>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    weights_unknown: Vec<u16>,
 }
 
 pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
@@ -58,12 +66,8 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     let wanted = |row: &&WeightsRow| args.uid.is_none_or(|uid| row.uid == uid);
     let rows: Vec<&WeightsRow> = detail.weights.iter().filter(wanted).collect();
     if global.json {
-        let schema = "ganglion/weights/1";
-        let mut value = json!({"schema": schema, "epoch": epoch, "weights": rows});
-        if !unknown.is_empty() {
-            value["weights_unknown"] = json!(unknown);
-        }
-        return freshness.print_json(&value);
+        let report = Report { epoch, weights: rows, weights_unknown: unknown };
+        return freshness.print_json(&output::tagged("ganglion/weights/1", report));
     }
 
     if rows.is_empty() && unknown.is_empty() {

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::{Global, output};
 use crate::yuma::{self, Report, VectorError};
@@ -57,23 +57,41 @@ fn print_results(files: &[PathBuf]) -> Result<(), Failure> {
     }
 }
 
+#[derive(Serialize)]
+struct Checked<'a> {
+    cases: u64,
+    epochs: u64,
+    fields_equal: u64,
+    cases_differing: u64,
+    first_difference: Option<Difference<'a>>,
+}
+
+#[derive(Serialize)]
+struct Difference<'a> {
+    file: &'a str,
+    line: u64,
+    case: &'a str,
+    step: usize,
+    mismatch: &'a str,
+}
+
 fn print_report(global: &Global, report: &Report) -> Result<(), Failure> {
     let first = report.first_difference.as_ref();
     if global.json {
-        output::print_json(&json!({
-            "schema": "ganglion/yuma-check/1",
-            "cases": report.cases,
-            "epochs": report.epochs,
-            "fields_equal": report.fields_equal,
-            "cases_differing": report.cases_differing,
-            "first_difference": first.map(|first| json!({
-                "file": first.place.file,
-                "line": first.place.line,
-                "case": first.case,
-                "step": first.step,
-                "mismatch": first.mismatch,
-            })),
-        }))?;
+        let report = Checked {
+            cases: report.cases,
+            epochs: report.epochs,
+            fields_equal: report.fields_equal,
+            cases_differing: report.cases_differing,
+            first_difference: first.map(|first| Difference {
+                file: &first.place.file,
+                line: first.place.line,
+                case: &first.case,
+                step: first.step,
+                mismatch: &first.mismatch,
+            }),
+        };
+        output::print_json(&output::tagged("ganglion/yuma-check/1", report))?;
     } else {
         output::print(&format!("{report}\n"))?;
     }

@@ -15,7 +15,7 @@ use ganglion_storage::{
 use ganglion_subnet::Doubt;
 use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_types::SubnetId;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::{Global, output};
@@ -226,6 +226,17 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
     report(global, (&config, manifest.subnet_id()), &history, &now, &args.node)
 }
 
+#[derive(Serialize)]
+struct Report {
+    epoch: u64,
+    round: u32,
+    step: u8,
+    item_numbers_reserved: u64,
+    retired: bool,
+    complete: bool,
+    waits_for_peer: bool,
+}
+
 fn report(
     global: &Global,
     (config, subnet): (&Config, SubnetId),
@@ -246,16 +257,16 @@ fn report(
         "The node resumes signing after that epoch."
     };
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/signing/1",
-            "epoch": watermark.epoch,
-            "round": watermark.round,
-            "step": watermark.step,
-            "item_numbers_reserved": watermark.item_seq_reserved,
-            "retired": watermark.retired,
-            "complete": is_complete,
-            "waits_for_peer": waits,
-        }));
+        let report = Report {
+            epoch: watermark.epoch,
+            round: watermark.round,
+            step: watermark.step,
+            item_numbers_reserved: watermark.item_seq_reserved,
+            retired: watermark.retired,
+            complete: is_complete,
+            waits_for_peer: waits,
+        };
+        return output::print_json(&output::tagged("ganglion/signing/1", report));
     }
     output::print(&format!(
         "The key may have signed up to epoch {}, voting round {}. {meaning}\n",

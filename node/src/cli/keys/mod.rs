@@ -13,7 +13,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::{files, text};
 use ganglion_types::Hotkey;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use self::history::HistoryCommand;
 use super::common::address;
@@ -309,8 +309,7 @@ fn list(global: &Global) -> Result<(), Failure> {
         }
     }
     if global.json {
-        let keys: Vec<Value> = keys.iter().map(KeyInfo::json).collect();
-        return output::print_json(&json!({"schema": "ganglion/keys/1", "keys": keys}));
+        return print_json(&keys);
     }
     if keys.is_empty() && !has_unreadable {
         output::note(&format!("No keys in {}.", home.keys().display()));
@@ -319,9 +318,16 @@ fn list(global: &Global) -> Result<(), Failure> {
     let mut text = String::new();
     for key in keys {
         let open = if key.encrypted { "" } else { "  unencrypted" };
-        let _ = writeln!(text, "{:7}  {:20}  {}{open}", key.kind.name(), key.name, key.address);
+        let _ = writeln!(text, "{:7}  {:20}  {}{open}", key.role, key.name, key.address);
     }
     output::print(&text)
+}
+
+#[derive(Serialize)]
+struct SeedTail {
+    hotkey: String,
+    index: u32,
+    seed_tail: String,
 }
 
 fn seed_tail(global: &Global, args: &SeedTailArgs) -> Result<(), Failure> {
@@ -329,12 +335,12 @@ fn seed_tail(global: &Global, args: &SeedTailArgs) -> Result<(), Failure> {
     let pair = KeyFile::load(&path, KeyKind::Hotkey, &args.password.source())?;
     let tail = pair.seed_chain_tail(args.index);
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/seed-tail/1",
-            "hotkey": pair.hotkey().to_string(),
-            "index": args.index,
-            "seed_tail": tail.to_hex(),
-        }));
+        let report = SeedTail {
+            hotkey: pair.hotkey().to_string(),
+            index: args.index,
+            seed_tail: tail.to_hex(),
+        };
+        return output::print_json(&output::tagged("ganglion/seed-tail/1", report));
     }
     output::print(&format!("{tail}\n"))
 }
@@ -347,20 +353,21 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let seed = zeroize::Zeroizing::new(hex::encode(pair.seed().as_slice()));
     let seed = zeroize::Zeroizing::new(format!("0x{}", seed.as_str()));
     if global.json {
-        return output::print_json(&json!(seed.as_str()));
+        return output::print_json(&seed.as_str());
     }
     output::print(&seed).and_then(|()| output::print("\n"))
 }
 
 /// The public details of a key, for display.
+#[derive(Serialize)]
 struct KeyInfo {
     name: String,
-    kind: KeyKind,
+    role: &'static str,
     address: String,
     public: String,
     peer_id: Option<String>,
     encrypted: bool,
-    path: PathBuf,
+    path: String,
 }
 
 impl KeyInfo {
@@ -370,48 +377,41 @@ impl KeyInfo {
         })?;
         Ok(Self {
             name: name.into(),
-            kind: file.kind(),
+            role: file.kind().name(),
             address: file.address().into(),
             public: format!("0x{}", file.public_hex()),
             peer_id: (file.kind() == KeyKind::Hotkey).then(|| peer_id(&hotkey).to_string()),
             encrypted: file.is_encrypted(),
-            path: path.into(),
-        })
-    }
-
-    fn json(&self) -> Value {
-        json!({
-            "name": self.name,
-            "role": self.kind.name(),
-            "address": self.address,
-            "public": self.public,
-            "peer_id": self.peer_id,
-            "encrypted": self.encrypted,
-            "path": self.path.to_string_lossy(),
+            path: path.display().to_string(),
         })
     }
 
     fn text(&self) -> String {
         let mut text = format!(
             "{:10} {}\naddress    {}\npublic key {}\n",
-            self.kind.name(),
-            self.name,
-            self.address,
-            self.public
+            self.role, self.name, self.address, self.public
         );
         if let Some(peer_id) = &self.peer_id {
             let _ = writeln!(text, "peer id    {peer_id}");
         }
         let open = if self.encrypted { "" } else { " (unencrypted)" };
-        let _ = writeln!(text, "file       {}{open}", self.path.display());
+        let _ = writeln!(text, "file       {}{open}", self.path);
         text
     }
 }
 
+#[derive(Serialize)]
+struct Listing<'a> {
+    keys: &'a [KeyInfo],
+}
+
+fn print_json(keys: &[KeyInfo]) -> Result<(), Failure> {
+    output::print_json(&output::tagged("ganglion/keys/1", Listing { keys }))
+}
+
 fn print_keys(global: &Global, keys: Vec<KeyInfo>) -> Result<(), Failure> {
     if global.json {
-        let keys: Vec<Value> = keys.iter().map(KeyInfo::json).collect();
-        return output::print_json(&json!({"schema": "ganglion/keys/1", "keys": keys}));
+        return print_json(&keys);
     }
     let texts: Vec<String> = keys.iter().map(KeyInfo::text).collect();
     output::print(&texts.join("\n"))

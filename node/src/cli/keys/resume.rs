@@ -6,7 +6,7 @@ use ganglion_base::exit::Failure;
 use ganglion_storage::{SigningStatus, inspect, write_local};
 use ganglion_subnet::participant::resume_mark;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::api::types::Status;
 use crate::cli::common::stopped_node::NodeArgs;
@@ -39,6 +39,11 @@ pub(crate) struct ResumeArgs {
     /// Accept the risk
     #[arg(long)]
     yes: bool,
+}
+
+#[derive(Serialize)]
+struct Report {
+    epoch: u64,
 }
 
 pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
@@ -81,7 +86,7 @@ pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
         ));
     }
     if global.json {
-        return output::print_json(&json!({"schema": "ganglion/resumed/1", "epoch": epoch}));
+        return output::print_json(&output::tagged("ganglion/resumed/1", Report { epoch }));
     }
     output::print(&format!("The node may sign in epoch {epoch}.\n"))
 }

@@ -5,7 +5,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock_settings;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::common::{address, settings};
@@ -30,6 +30,11 @@ pub(crate) struct UseArgs {
     password_file: Option<String>,
     #[command(flatten)]
     node: NodeArgs,
+}
+
+#[derive(Serialize)]
+struct Report {
+    hotkey: String,
 }
 
 pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
@@ -71,7 +76,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
     }
     let hotkey = ganglion_types::Hotkey::new(public).to_string();
     if global.json {
-        return output::print_json(&json!({"schema": "ganglion/key-use/1", "hotkey": hotkey}));
+        return output::print_json(&output::tagged("ganglion/key-use/1", Report { hotkey }));
     }
     let how = service.map_or(".".into(), |service| format!(": sudo systemctl restart {service}"));
     output::print(&format!("The node uses {hotkey} from its next start. Restart it{how}\n"))

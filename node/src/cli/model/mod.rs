@@ -10,7 +10,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError, shell_word};
 use ganglion_base::text::line;
-use serde_json::json;
+use serde::Serialize;
 
 use self::servers::SLOTS;
 use super::steps::joining::setup;
@@ -77,6 +77,17 @@ fn find(global: &Global, args: &DownloadArgs) -> Result<Model, Failure> {
     })
 }
 
+#[derive(Serialize)]
+struct Report<'a> {
+    model: &'a str,
+    file: &'a Path,
+    sha256: &'a str,
+    downloaded: bool,
+    llama_server: Vec<String>,
+    modelfile: Option<String>,
+    warnings: &'a [&'a str],
+}
+
 pub(crate) fn run(
     global: &Global,
     ModelCommand::Download(args): &ModelCommand,
@@ -124,16 +135,16 @@ pub(crate) fn run(
     }
 
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/model/1",
-            "model": model.name,
-            "file": file,
-            "sha256": digest,
-            "downloaded": downloaded,
-            "llama_server": command,
-            "modelfile": modelfile,
-            "warnings": split.as_slice(),
-        }));
+        let report = Report {
+            model: &model.name,
+            file: &file,
+            sha256: &digest,
+            downloaded,
+            llama_server: command,
+            modelfile,
+            warnings: split.as_slice(),
+        };
+        return output::print_json(&output::tagged("ganglion/model/1", report));
     }
     let steps = if split.is_some() {
         "It is one part of a split model, and cannot be served alone.".into()

@@ -282,6 +282,13 @@ fn accuse(global: &Global, proof: &std::path::Path, api: &ApiArgs) -> Result<(),
 }
 
 #[cfg(feature = "evm")]
+#[derive(serde::Serialize)]
+struct Deployed {
+    contract: String,
+    from_block: u64,
+}
+
+#[cfg(feature = "evm")]
 fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
     use ganglion_runtime::anchors::chains;
 
@@ -326,11 +333,8 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
 
     let address = format!("0x{}", ganglion_types::hex(&address));
     if global.json {
-        return output::print_json(&serde_json::json!({
-            "schema": "ganglion/anchor-deploy/1",
-            "contract": address,
-            "from_block": height,
-        }));
+        let report = Deployed { contract: address, from_block: height };
+        return output::print_json(&output::tagged("ganglion/anchor-deploy/1", report));
     }
     output::note(
         "By default every epoch is anchored, which takes up to 437 million gas a day with epochs of \

@@ -1,8 +1,10 @@
 //! `ganglion config`: shows a node's effective settings and their sources.
 
+use std::collections::BTreeMap;
+
 use clap::Subcommand;
 use ganglion_base::exit::Failure;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::cli::common::settings::resolve;
 use crate::cli::{Global, output};
@@ -38,13 +40,9 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
     let data_dir = config.data_dir.display().to_string();
     let settings: Vec<Shown> = config.shown().iter().map(redacted).collect();
     if global.json {
-        let settings: serde_json::Map<String, Value> =
-            settings.iter().map(|shown| (shown.key.into(), shown_json(shown))).collect();
-        return output::print_json(&json!({
-            "schema": "ganglion/config/1",
-            "data_dir": data_dir,
-            "settings": settings,
-        }));
+        let settings = settings.iter().map(|shown| (shown.key, Effective::of(shown))).collect();
+        let report = Report { data_dir, settings };
+        return output::print_json(&output::tagged("ganglion/config/1", report));
     }
     let mut text = format!("data_dir = {data_dir:?}\n");
     for shown in &settings {
@@ -72,18 +70,41 @@ fn redacted(shown: &Shown) -> Shown {
     Shown { values, ..shown.clone() }
 }
 
-fn shown_json(shown: &Shown) -> Value {
-    let value = match shown.values.first() {
-        _ if shown.many => json!(shown.values),
-        _ if shown.path.is_some() => json!(shown.path.as_ref().map(|path| path.to_string_lossy())),
-        None => Value::Null,
-        Some(value) => json!(value),
-    };
-    let (source, at) = match &shown.source {
-        Source::Flag(_) => ("flag", Value::Null),
-        Source::Environment(name) => ("environment", json!(name)),
-        Source::File { path, line } => ("file", json!(format!("{}:{line}", path.display()))),
-        Source::Default => ("default", Value::Null),
-    };
-    json!({"value": value, "source": source, "at": at})
+#[derive(Serialize)]
+struct Report<'a> {
+    data_dir: String,
+    settings: BTreeMap<&'a str, Effective<'a>>,
+}
+
+/// A setting's value, and where it comes from.
+#[derive(Serialize)]
+struct Effective<'a> {
+    value: Given<'a>,
+    source: &'static str,
+    at: Option<String>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Given<'a> {
+    Many(&'a [String]),
+    Path(String),
+    One(Option<&'a String>),
+}
+
+impl<'a> Effective<'a> {
+    fn of(shown: &'a Shown) -> Self {
+        let value = match &shown.path {
+            _ if shown.many => Given::Many(&shown.values),
+            Some(path) => Given::Path(path.display().to_string()),
+            None => Given::One(shown.values.first()),
+        };
+        let (source, at) = match &shown.source {
+            Source::Flag(_) => ("flag", None),
+            Source::Environment(name) => ("environment", Some(name.to_string())),
+            Source::File { path, line } => ("file", Some(format!("{}:{line}", path.display()))),
+            Source::Default => ("default", None),
+        };
+        Self { value, source, at }
+    }
 }

@@ -7,12 +7,12 @@ use ganglion_admin::owner;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::counted;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::local_nodes::shared_hotkey_warning;
 use crate::cli::{Global, output};
 use crate::config::ConfigArgs;
-use crate::doctor::{self, Level, Report};
+use crate::doctor::{self, Finding, Level, Report};
 
 /// Diagnose node problems and suggest fixes.
 #[derive(Debug, Args)]
@@ -35,6 +35,13 @@ pub(crate) struct DoctorArgs {
     strict: bool,
     #[command(flatten)]
     config: ConfigArgs,
+}
+
+#[derive(Serialize)]
+struct Counted<'a> {
+    errors: usize,
+    warnings: usize,
+    findings: &'a [Finding],
 }
 
 pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
@@ -65,12 +72,8 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let errors = report.count(Level::Error);
     let warnings = report.count(Level::Warning);
     if global.json {
-        output::print_json(&json!({
-            "schema": "ganglion/doctor/1",
-            "errors": errors,
-            "warnings": warnings,
-            "findings": report.findings,
-        }))?;
+        let report = Counted { errors, warnings, findings: &report.findings };
+        output::print_json(&output::tagged("ganglion/doctor/1", report))?;
     } else {
         output::print(&text(&report))?;
     }

@@ -11,7 +11,7 @@ use ganglion_config::intended_role;
 use ganglion_config::settings::write_settings;
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::{address, local_nodes};
 use crate::cli::steps::running::store::stored_settings;
@@ -138,19 +138,28 @@ fn read_hotkey(config: &Config, global: &Global) -> Result<Hotkey, Failure> {
     })
 }
 
+#[derive(Serialize)]
+struct Report {
+    data_dir: String,
+    subnet: String,
+    hotkey: String,
+    uid: Option<u16>,
+    role: Option<&'static str>,
+}
+
 fn report(global: &Global, prepared: &Prepared) -> Result<(), Failure> {
     let Prepared { config, manifest, hotkey } = prepared;
     let listed = manifest.participants_by_uid().find(|(_, member)| member.hotkey == *hotkey);
     let (participant, role) = listed.map(|(uid, member)| (uid.get(), member.role)).unzip();
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/init/1",
-            "data_dir": config.data_dir.to_string_lossy(),
-            "subnet": manifest.subnet_id().to_hex(),
-            "hotkey": hotkey.to_string(),
-            "uid": participant,
-            "role": role.map(ganglion_types::Role::name),
-        }));
+        let report = Report {
+            data_dir: config.data_dir.display().to_string(),
+            subnet: manifest.subnet_id().to_hex(),
+            hotkey: hotkey.to_string(),
+            uid: participant,
+            role: role.map(ganglion_types::Role::name),
+        };
+        return output::print_json(&output::tagged("ganglion/init/1", report));
     }
     if lacks_package_worker(config, manifest) {
         output::note(&format!("This node has no worker. {PACKAGE_REMEDY}"));

@@ -13,7 +13,7 @@ use ganglion_persist::{creation_time, restart};
 use ganglion_storage::history::snapshots as file;
 use ganglion_storage::{SnapshotFiles, Store};
 use ganglion_types::{Canonical as _, Snapshot, limits};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::tables::{Rows, short_hash};
 use crate::cli::{Global, output};
@@ -105,15 +105,25 @@ fn headers(files: &SnapshotFiles) -> Result<Vec<Snapshot>, Failure> {
     Ok(headers)
 }
 
-fn header_json(header: &Snapshot) -> serde_json::Value {
-    json!({
-        "epoch": header.epoch.get(),
-        "cut": header.cut.to_hex(),
-        "rows": rows(header),
-        "chunks": header.chunks.len(),
-        "bytes": bytes(header),
-        "checkpoint": Checkpoint::Cut(header.epoch, header.cut).to_string(),
-    })
+#[derive(Serialize)]
+struct Described {
+    epoch: u64,
+    cut: String,
+    rows: u64,
+    chunks: usize,
+    bytes: u64,
+    checkpoint: String,
+}
+
+fn describe(header: &Snapshot) -> Described {
+    Described {
+        epoch: header.epoch.get(),
+        cut: header.cut.to_hex(),
+        rows: rows(header),
+        chunks: header.chunks.len(),
+        bytes: bytes(header),
+        checkpoint: Checkpoint::Cut(header.epoch, header.cut).to_string(),
+    }
 }
 
 fn rows(header: &Snapshot) -> u64 {
@@ -127,7 +137,7 @@ fn bytes(header: &Snapshot) -> u64 {
 fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     let headers = headers(&files_of(global, &args.config)?)?;
     if global.json {
-        let all: Vec<serde_json::Value> = headers.iter().map(header_json).collect();
+        let all: Vec<_> = headers.iter().map(describe).collect();
         return output::print_json(&all);
     }
     if headers.is_empty() {
@@ -159,7 +169,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let parts = parts.ok_or_else(|| invalid_snapshot(&BadSnapshot::Damaged))?;
     output::file(&args.out, Access::Shared, args.force)?.write(&file::encode(&parts))?;
     if global.json {
-        return output::print_json(&header_json(header));
+        return output::print_json(&describe(header));
     }
     let checkpoint = Checkpoint::Cut(header.epoch, header.cut);
     output::print(&format!("epoch {}, checkpoint {checkpoint}\n", header.epoch))
@@ -207,7 +217,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
 
 fn report(global: &Global, loaded: &Loaded) -> Result<(), Failure> {
     if global.json {
-        return output::print_json(&header_json(&loaded.header));
+        return output::print_json(&describe(&loaded.header));
     }
     let rows = rows(&loaded.header);
     output::print(&format!(

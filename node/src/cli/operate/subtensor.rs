@@ -13,7 +13,8 @@ use ganglion_base::exit::Failure;
 use ganglion_base::files;
 use ganglion_subtensor::{Aliases, Endpoint, Node, Options, serve};
 use ganglion_types::{Hotkey, Operation, SubnetId};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 use tokio::net::TcpListener;
 
 use crate::api::{ApiError, Client};
@@ -116,6 +117,15 @@ impl Node for LocalNode {
     }
 }
 
+#[derive(Serialize)]
+struct Serving<'a> {
+    url: &'a str,
+    key: String,
+    netuid: Option<u16>,
+    tempo: u16,
+    block_ms: u64,
+}
+
 pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
     let aliases = args.aliases.as_deref().map(read_aliases).transpose()?.unwrap_or_default();
     let client = args.api.client(global)?;
@@ -150,10 +160,8 @@ pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
     let stop = signals::intercept(GRACE);
     let block_ms = status.epoch_ms / u64::from(tempo);
     if global.json {
-        output::print_json_line(&json!({
-            "schema": "ganglion/subtensor/1", "url": url, "key": key.to_string(), "netuid": netuid,
-            "tempo": tempo, "block_ms": block_ms,
-        }))?;
+        let report = Serving { url: &url, key: key.to_string(), netuid, tempo, block_ms };
+        output::print_json_line(&output::tagged("ganglion/subtensor/1", report))?;
     } else {
         let signer = match endpoint.hotkey() {
             Some(wallet) if wallet != key.to_string() => format!("{wallet}, linked to {key}"),

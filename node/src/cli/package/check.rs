@@ -7,7 +7,8 @@ use ganglion_base::exit::Failure;
 use ganglion_config::settings::HostArgs;
 use ganglion_package::{Host, Packed, Workspace, check_marking, scratch};
 use ganglion_play::{Plan, check_track, with_package_hint};
-use serde_json::json;
+use serde::Serialize;
+use serde_json::Value;
 
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::steps::project::publishing;
@@ -66,6 +67,16 @@ pub(crate) fn run(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     until_stopped(Box::pin(check(global, args, &packed, plans))).map_err(with_package_hint)
 }
 
+#[derive(Serialize)]
+struct Report<'a> {
+    digest: String,
+    confinement: &'a str,
+    warnings: &'a [String],
+    rounds: Option<&'a Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tracks: Option<&'a [Value]>,
+}
+
 async fn check(
     global: &Global,
     args: &CheckArgs,
@@ -102,17 +113,16 @@ async fn check(
     }
 
     if global.json {
-        let mut report = json!({
-            "schema": "ganglion/package-check/1",
-            "digest": packed.id().digest.to_hex(),
-            "confinement": enforcement.name(),
-            "warnings": installed.warning.as_slice(),
-            "rounds": reports.last(),
-        });
-        if report["rounds"].get("track").is_some() {
-            report["tracks"] = reports.into();
-        }
-        output::print_json(&report)?;
+        let rounds = reports.last();
+        let has_tracks = rounds.is_some_and(|rounds| rounds.get("track").is_some());
+        let report = Report {
+            digest: packed.id().digest.to_hex(),
+            confinement: enforcement.name(),
+            warnings: installed.warning.as_slice(),
+            rounds,
+            tracks: has_tracks.then_some(&reports),
+        };
+        output::print_json(&output::tagged("ganglion/package-check/1", report))?;
     } else {
         let verdict =
             if problem.is_none() { "The package works in a clean installation.\n" } else { "" };

@@ -8,7 +8,6 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::Digest;
-use serde_json::json;
 
 use crate::api::{Client, reachable};
 use crate::cli::{Global, output};
@@ -131,7 +130,5 @@ fn report(global: &Global, dir: &Path, text: &str) -> Result<(), Failure> {
     if !global.json {
         return output::print(&format!("{text}\n"));
     }
-    let mut record = json!(Consents::read(dir)?);
-    record["schema"] = "ganglion/package-consent/1".into();
-    output::print_json(&record)
+    output::print_json(&output::tagged("ganglion/package-consent/1", Consents::read(dir)?))
 }

@@ -7,7 +7,7 @@ use ganglion_api::package::{PackageStatus, SubnetPackages};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::api::ApiArgs;
 use crate::cli::steps::project::download::fetch;
@@ -34,6 +34,12 @@ pub(crate) struct DownloadArgs {
     api: ApiArgs,
 }
 
+#[derive(Serialize)]
+struct Report<'a> {
+    path: String,
+    digest: &'a str,
+}
+
 pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let packages = super::packages(&client)?;
@@ -45,8 +51,8 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
 
     let path = output.display().to_string();
     if global.json {
-        let schema = "ganglion/package-download/1";
-        return output::print_json(&json!({"schema": schema, "path": path, "digest": digest}));
+        let report = Report { path, digest };
+        return output::print_json(&output::tagged("ganglion/package-download/1", report));
     }
     output::print(&format!("Saved package {digest} as {}.\n", line(&path)))
 }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::steps::project::publishing::{checked, summary};
 use crate::cli::{Global, output};
@@ -29,19 +29,28 @@ pub(crate) struct PackArgs {
     save: bool,
 }
 
+#[derive(Serialize)]
+struct Report<'a> {
+    digest: String,
+    size: u64,
+    files: &'a [String],
+    left_out: &'a [String],
+    saved: Option<String>,
+}
+
 pub(super) fn run(global: &Global, args: &PackArgs) -> Result<(), Failure> {
     let packed = checked(global, &args.dir)?;
     let saved = args.save.then(|| packed.save(global.home().path())).transpose()?;
     let saved = saved.map(|path| path.display().to_string());
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/packed/1",
-            "digest": packed.id().digest.to_hex(),
-            "size": packed.id().size,
-            "files": packed.selection.files,
-            "left_out": packed.selection.left_out,
-            "saved": saved,
-        }));
+        let report = Report {
+            digest: packed.id().digest.to_hex(),
+            size: packed.id().size,
+            files: &packed.selection.files,
+            left_out: &packed.selection.left_out,
+            saved,
+        };
+        return output::print_json(&output::tagged("ganglion/packed/1", report));
     }
     let saved = saved.map_or_default(|path| format!("Saved as {}.\n", line(&path)));
     output::print(&format!("{}{saved}", summary(&packed, usize::MAX)))

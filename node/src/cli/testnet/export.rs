@@ -8,7 +8,7 @@ use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
 use ganglion_testnet::spec::{Flags, Spec, image_name};
 use ganglion_testnet::{Export, Exported, Target, deployment};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::archive::LISTED_MAX;
 use crate::cli::{Global, output};
@@ -53,6 +53,14 @@ fn repository(text: &str) -> Result<String, String> {
     image_name(text)
 }
 
+#[derive(Serialize)]
+struct Report {
+    #[serde(flatten)]
+    exported: Exported,
+    dir: String,
+    genesis_ms: u64,
+}
+
 pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
     let spec = Spec::load(args.file.as_deref(), &Flags::default())?;
     let export = Export {
@@ -78,11 +86,8 @@ pub(super) async fn run(global: &Global, args: ExportArgs) -> Result<(), Failure
 
     let dir = export.dir.display().to_string();
     if global.json {
-        let mut report = json!(exported);
-        report["schema"] = "ganglion/testnet-export/1".into();
-        report["dir"] = dir.into();
-        report["genesis_ms"] = export.genesis_ms.into();
-        return output::print_json(&report);
+        let report = Report { exported, dir, genesis_ms: export.genesis_ms };
+        return output::print_json(&output::tagged("ganglion/testnet-export/1", report));
     }
     for warning in &exported.warnings {
         output::note(&format!("Warning: {}.", line(warning)));

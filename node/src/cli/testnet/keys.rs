@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::Args;
 use ganglion_base::exit::Failure;
 use ganglion_testnet::deployment::{self, DeploymentBundle};
-use ganglion_testnet::spec::{self, Flags, Spec};
-use serde_json::json;
+use ganglion_testnet::spec::{self, Flags, Role, Spec};
+use serde::Serialize;
 
 use crate::cli::{Global, output};
 use crate::units;
@@ -33,6 +33,22 @@ pub(crate) struct KeysArgs {
     /// User that owns the hotkey files and runs the nodes [default: you, or 65532 for root]
     #[arg(long, value_name = "UID")]
     uid: Option<u32>,
+}
+
+#[derive(Serialize)]
+struct Report<'a> {
+    dir: String,
+    subnet: &'a str,
+    genesis_ms: u64,
+    nodes: Vec<NodeName<'a>>,
+    bootnodes: &'a [String],
+    uid: u32,
+}
+
+#[derive(Serialize)]
+struct NodeName<'a> {
+    name: &'a str,
+    role: Role,
 }
 
 pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
@@ -70,16 +86,16 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
 
     let dir = bundle.dir.display().to_string();
     if global.json {
-        let nodes = written.nodes.iter().map(|(role, name)| json!({"name": name, "role": role}));
-        return output::print_json(&json!({
-            "schema": "ganglion/testnet-keys/1",
-            "dir": dir,
-            "subnet": written.subnet,
-            "genesis_ms": bundle.genesis_ms,
-            "nodes": nodes.collect::<Vec<_>>(),
-            "bootnodes": written.bootnodes,
-            "uid": written.uid,
-        }));
+        let nodes = written.nodes.iter().map(|(role, name)| NodeName { name, role: *role });
+        let report = Report {
+            dir,
+            subnet: &written.subnet,
+            genesis_ms: bundle.genesis_ms,
+            nodes: nodes.collect(),
+            bootnodes: &written.bootnodes,
+            uid: written.uid,
+        };
+        return output::print_json(&output::tagged("ganglion/testnet-keys/1", report));
     }
     output::print(&format!(
         "subnet     {}\ngenesis    {}\nmanifest   {dir}/subnet.toml\n\

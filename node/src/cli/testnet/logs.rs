@@ -10,7 +10,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_testnet::{process, spec};
-use serde_json::{Value, json};
+use serde::Serialize;
 use tokio::io::{AsyncReadExt as _, AsyncSeekExt as _, Interest};
 use tokio::net::unix::pipe::Sender;
 use tokio::time::timeout;
@@ -52,13 +52,14 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
     let tail = |log: &Log| process::tail(&log.path, args.lines);
     if global.json && !args.follow {
         let lines = logs.iter().flat_map(|log| tail(log).into_iter().map(|line| entry(log, &line)));
-        let lines: Vec<_> = lines.collect();
-        return output::print_json(&json!({"schema": "ganglion/testnet-logs/1", "lines": lines}));
+        let report = Report { lines: lines.collect() };
+        return output::print_json(&output::tagged("ganglion/testnet-logs/1", report));
     }
 
     let render = |log: &Log, line: &str| {
         if global.json {
-            return format!("{}\n", text::json(&entry(log, line).to_string()));
+            let entry = output::to_value(&entry(log, line)).unwrap_or_default();
+            return format!("{}\n", text::json(&entry.to_string()));
         }
         // Label a line only with what the arguments leave open.
         let mut prefix = String::new();
@@ -142,12 +143,21 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
     Ok(logs)
 }
 
-fn entry(log: &Log, line: &str) -> Value {
-    let mut entry = json!({"node": log.node, "line": process::uncoloured(line)});
-    if let Some(name) = &log.process {
-        entry["process"] = json!(name);
-    }
-    entry
+#[derive(Serialize)]
+struct Report<'a> {
+    lines: Vec<Entry<'a>>,
+}
+
+#[derive(Serialize)]
+struct Entry<'a> {
+    node: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    process: Option<&'a str>,
+    line: String,
+}
+
+fn entry<'a>(log: &'a Log, line: &str) -> Entry<'a> {
+    Entry { node: &log.node, process: log.process.as_deref(), line: process::uncoloured(line) }
 }
 
 /// Prints `text`, and returns whether standard output still has a reader.

@@ -5,6 +5,7 @@ mod keys;
 mod logs;
 mod reports;
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -22,7 +23,8 @@ use ganglion_testnet::setup::State;
 use ganglion_testnet::spec::{self, Flags, Role, Spec};
 use ganglion_testnet::table;
 use ganglion_testnet::up::Options;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
 use crate::cli::{Global, output, signals};
@@ -336,15 +338,20 @@ async fn send_control(dir: &DirArgs, order: &Order) -> Result<Value, Failure> {
     Ok(control::give(&dir.layout()?, order, output::note).await?)
 }
 
+#[derive(Serialize)]
+struct StatusReport {
+    testnet: Value,
+    endpoints: BTreeMap<String, String>,
+}
+
 async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
     let value = send_control(args, &Order::Status).await?;
     let observation: Observation =
         serde::Deserialize::deserialize(&value).map_err(anyhow::Error::new)?;
     let endpoints = args.layout()?.endpoints(&observation);
     if global.json {
-        return output::print_json(
-            &json!({"schema": "ganglion/testnet-status/1", "testnet": value, "endpoints": endpoints}),
-        );
+        let report = StatusReport { testnet: value, endpoints };
+        return output::print_json(&output::tagged("ganglion/testnet-status/1", report));
     }
     let mut text = table::render(&observation, units::now_ms(), screen::width());
     let first = observation.nodes.iter().find(|node| node.status.is_some());
@@ -380,6 +387,11 @@ async fn start_node(global: &Global, args: NameArgs) -> Result<(), Failure> {
     output::print(&format!("{} runs as process {}\n", args.name, value["pid"]))
 }
 
+#[derive(Serialize)]
+struct Restarted {
+    nodes: Vec<Value>,
+}
+
 async fn restart(global: &Global, args: RestartArgs) -> Result<(), Failure> {
     let names = if args.names.is_empty() { working_nodes(&args.dir).await? } else { args.names };
 
@@ -397,9 +409,8 @@ async fn restart(global: &Global, args: RestartArgs) -> Result<(), Failure> {
     }
 
     if global.json {
-        return output::print_json(
-            &json!({"schema": "ganglion/testnet-restart/1", "nodes": nodes}),
-        );
+        let report = Restarted { nodes };
+        return output::print_json(&output::tagged("ganglion/testnet-restart/1", report));
     }
     Ok(())
 }
@@ -469,6 +480,12 @@ fn load(global: &Global, args: &LoadArgs) -> Result<(), Failure> {
     output::print(&report.text())
 }
 
+#[derive(Serialize)]
+struct Stopped {
+    stopped: bool,
+    purged: bool,
+}
+
 async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
     let layout = args.dir.layout()?;
     let ran = match control::give(&layout, &Order::Down, output::note).await {
@@ -491,7 +508,7 @@ async fn down(global: &Global, args: &DownArgs) -> Result<(), Failure> {
         layout.describe_kept(&layout.purge()?).inspect(|kept| output::note(kept));
     }
     if global.json {
-        return output::print_json(&json!({"stopped": ran, "purged": args.purge}));
+        return output::print_json(&Stopped { stopped: ran, purged: args.purge });
     }
     let state = if ran { "the testnet is stopped" } else { "no testnet was running" };
     let what = if layout.dir().exists() { "files were" } else { "directory was" };

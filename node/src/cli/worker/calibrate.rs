@@ -8,7 +8,7 @@ use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_openai::SET_MODEL_ADVICE;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::api::params_json;
 use crate::cli::common::progress::ProgressLine;
@@ -116,9 +116,7 @@ pub(super) fn run(global: &Global, args: &CalibrateArgs) -> Result<(), Failure> 
     })?;
     line.clear();
     if global.json {
-        let mut value = json!(found);
-        value["schema"] = "ganglion/calibration/1".into();
-        output::print_json(&value)?;
+        output::print_json(&output::tagged("ganglion/calibration/1", &found))?;
     } else {
         output::print(&text(&found))?;
     }

@@ -16,7 +16,7 @@ use ganglion_play::{
 };
 use ganglion_worker::protocol::{LIVE_DATA, WEIGH};
 use ganglion_worker::{Answer, Program, Role, WorkerHandle, WorkerInfo};
-use serde_json::json;
+use serde::Serialize;
 
 use self::project::TestedProject;
 use self::submission::SubmissionArgs;
@@ -165,12 +165,27 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
     }
 }
 
+#[derive(Serialize)]
+struct Listing {
+    workers: Vec<ListedWorker>,
+}
+
+#[derive(Serialize)]
+struct ListedWorker {
+    name: &'static str,
+    role: Role,
+    task: &'static str,
+    about: &'static str,
+}
+
 fn list(global: &Global) -> Result<(), Failure> {
     if global.json {
-        let rows: Vec<_> = models::builtins()
-            .map(|b| json!({"name": b.name, "role": b.role, "task": b.task, "about": b.about}))
-            .collect();
-        return output::print_json(&json!({"schema": "ganglion/workers/1", "workers": rows}));
+        let workers =
+            models::builtins().map(|&models::Builtin { name, role, task, about, .. }| {
+                ListedWorker { name, role, task, about }
+            });
+        let report = Listing { workers: workers.collect() };
+        return output::print_json(&output::tagged("ganglion/workers/1", report));
     }
     let line = |b: &models::Builtin| {
         let role = match b.role {
@@ -259,6 +274,25 @@ async fn wait_for_hello(handle: &WorkerHandle) -> Result<Started, Failure> {
     Ok(started.swap_remove(0))
 }
 
+#[derive(Serialize)]
+struct MinerReport<'a> {
+    name: &'a str,
+    version: &'a str,
+    start_seconds: f64,
+    accuracy: f64,
+    correct: u32,
+    total: u32,
+    unanswered: u32,
+    answers_per_second: f64,
+    latency_ms: Latency,
+}
+
+#[derive(Serialize)]
+struct Latency {
+    p50: f64,
+    p95: f64,
+}
+
 async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Result<(), Failure> {
     let Started { info, after: start } = wait_for_hello(handle).await?;
     let started = Instant::now();
@@ -269,18 +303,18 @@ async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Resu
         [50, 95].map(|percent| accuracy.latency(percent).unwrap_or_default().as_secs_f64() * 1e3);
 
     if global.json {
-        output::print_json(&json!({
-            "schema": "ganglion/worker-check/1",
-            "name": info.name,
-            "version": info.version,
-            "start_seconds": start.as_secs_f64(),
-            "accuracy": accuracy.ratio(),
-            "correct": accuracy.correct,
-            "total": accuracy.total,
-            "unanswered": accuracy.unanswered,
-            "answers_per_second": rate,
-            "latency_ms": {"p50": median, "p95": p95},
-        }))?;
+        let report = MinerReport {
+            name: &info.name,
+            version: &info.version,
+            start_seconds: start.as_secs_f64(),
+            accuracy: accuracy.ratio(),
+            correct: accuracy.correct,
+            total: accuracy.total,
+            unanswered: accuracy.unanswered,
+            answers_per_second: rate,
+            latency_ms: Latency { p50: median, p95 },
+        };
+        output::print_json(&output::tagged("ganglion/worker-check/1", report))?;
     } else {
         output::print(&format!(
             "{}start     {:.1} s\naccuracy  {accuracy}\nspeed     {rate:.0} answers per second\n\
@@ -297,6 +331,12 @@ async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Resu
 
 fn heading(info: &WorkerInfo) -> String {
     format!("name      {} {}\ntasks     {}\n", info.name, info.version, info.tasks.join(", "))
+}
+
+#[derive(Serialize)]
+struct ScorerReport<'a> {
+    name: &'a str,
+    ok: bool,
 }
 
 async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Failure> {
@@ -332,8 +372,8 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
     check_weigh(handle).await?;
 
     if global.json {
-        let schema = "ganglion/scorer-check/1";
-        return output::print_json(&json!({"schema": schema, "name": info.name, "ok": true}));
+        let report = ScorerReport { name: &info.name, ok: true };
+        return output::print_json(&output::tagged("ganglion/scorer-check/1", report));
     }
     let seeds = if is_live { "" } else { "equal seeds, " };
     let weigh = if weighs { ", weigh" } else { "" };

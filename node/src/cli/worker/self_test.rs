@@ -3,12 +3,13 @@
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_runtime::rounds::workers::server_options;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::steps::joining::self_test::{Rules, SelfTestArgs, examine, first_failure, render};
 use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::models::ServerOptions;
+use crate::models::self_test::Check;
 
 /// Builds the server options from the flags. Without `--url`, the node's settings supply the
 /// defaults.
@@ -24,6 +25,12 @@ fn server(args: &SelfTestArgs, local: Option<&Config>) -> Result<ServerOptions, 
         concurrency: args.concurrency.or(base.concurrency),
         url: base.url,
     })
+}
+
+#[derive(Serialize)]
+struct Report<'a> {
+    passed: bool,
+    checks: &'a [Check],
 }
 
 pub(super) fn run(global: &Global, args: &SelfTestArgs) -> Result<(), Failure> {
@@ -44,10 +51,8 @@ pub(super) fn run(global: &Global, args: &SelfTestArgs) -> Result<(), Failure> {
     let checks = examine(&plan)?;
     let failure = first_failure(&checks);
     if global.json {
-        let passed = failure.is_none();
-        output::print_json(
-            &json!({"schema": "ganglion/self-test/1", "passed": passed, "checks": checks}),
-        )?;
+        let report = Report { passed: failure.is_none(), checks: &checks };
+        output::print_json(&output::tagged("ganglion/self-test/1", report))?;
     } else {
         output::print(&render(&checks))?;
     }

@@ -9,6 +9,8 @@ use ganglion_config::paths::command::expand_home;
 use ganglion_package::scratch;
 use ganglion_play::{Comparison, Contestant, Plan, compare, evaluate};
 use ganglion_sandbox::{Sandbox, Settings};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::CheckArgs;
 use super::project::TestedProject;
@@ -49,6 +51,15 @@ pub(super) struct SubmissionArgs {
     pub(super) api: ApiArgs,
 }
 
+#[derive(Serialize)]
+struct Report {
+    #[serde(flatten)]
+    outcome: Value,
+    leader: Option<Value>,
+    other: Option<Value>,
+    comparison: Option<Value>,
+}
+
 pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Result<(), Failure> {
     let SubmissionArgs { runner, rival: flags, api, .. } = &args.submission;
     let has_programs =
@@ -83,13 +94,11 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     let (outcome, compared) = played?;
 
     if global.json {
-        let mut report = plan.with_track(outcome.json(&plan));
         let other = compared.as_ref().map(|(other, _)| other.json(&plan));
         let (leader, other) = if flags.leader { (other, None) } else { (None, other) };
-        report["leader"] = leader.into();
-        report["other"] = other.into();
-        report["comparison"] = compared.map(|(_, comparison)| comparison.json()).into();
-        output::print_json(&report)?;
+        let comparison = compared.map(|(_, comparison)| comparison.json());
+        let outcome = plan.with_track(outcome.json(&plan));
+        output::print_json(&Report { outcome, leader, other, comparison })?;
     } else {
         let ending = compared.as_ref().map(|(other, it)| it.text(&other.metric_lines()));
         output::print(&(outcome.text(&plan) + ending.as_deref().unwrap_or_default()))?;

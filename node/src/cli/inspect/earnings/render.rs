@@ -4,35 +4,55 @@ use comfy_table::Cell;
 use ganglion_api::{StatementRow, UnsettledEpochs};
 use ganglion_base::text;
 use ganglion_base::units::show_time;
-use ganglion_chain::prize::Note;
+use ganglion_chain::prize::{Account, Note};
 use ganglion_types::Rao;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::statement::Statement;
 use crate::api::types::Amount;
 use crate::cli::common::tables::{Rows, units};
+use crate::cli::output;
 
 fn note_of<'a>(statement: &'a Statement, row: &StatementRow) -> Option<&'a Note> {
     statement.payees.as_ref()?.get(&row.coldkey)
 }
 
-pub(super) fn json(statement: &Statement) -> Value {
-    let mut value = json!(statement);
-    value["schema"] = "ganglion/earnings/1".into();
-    if statement.payees.is_some() {
-        for (index, row) in statement.rows.iter().enumerate() {
-            let payee = note_of(statement, row).map(|note| {
-                json!({
-                    "chain_id": note.chain_id,
-                    "account": note.account,
-                    "note": note.to_string(),
-                })
-            });
-            value["rows"][index]["payee"] = payee.into();
-        }
-    }
-    value["warnings"] = warnings(statement).into();
-    value
+#[derive(Serialize)]
+struct Report<'a> {
+    #[serde(flatten)]
+    statement: &'a Statement,
+    rows: Vec<RowReport<'a>>,
+    warnings: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct RowReport<'a> {
+    #[serde(flatten)]
+    row: &'a StatementRow,
+    /// Omitted unless payees were asked for, and null if the coldkey named none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    payee: Option<Option<Payee>>,
+}
+
+#[derive(Serialize)]
+struct Payee {
+    chain_id: u64,
+    account: Account,
+    note: String,
+}
+
+pub(super) fn json(statement: &Statement) -> impl Serialize {
+    let payee = |note: &Note| Payee {
+        chain_id: note.chain_id,
+        account: note.account,
+        note: note.to_string(),
+    };
+    let rows = statement.rows.iter().map(|row| RowReport {
+        row,
+        payee: statement.payees.is_some().then(|| note_of(statement, row).map(payee)),
+    });
+    let report = Report { statement, rows: rows.collect(), warnings: warnings(statement) };
+    output::tagged("ganglion/earnings/1", report)
 }
 
 pub(super) fn summary(

@@ -33,7 +33,8 @@ pub(super) struct Statement {
     /// `None` unless the prize counts from submission.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) unsettled: Option<Vec<UnsettledEpochs>>,
-    /// One row per coldkey, sorted by descending pay.
+    /// One row per coldkey, sorted by descending pay. The JSON report adds their payees.
+    #[serde(skip)]
     pub(super) rows: Vec<StatementRow>,
     /// With `--payees`, each coldkey's note.
     #[serde(skip)]

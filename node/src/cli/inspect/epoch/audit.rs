@@ -17,7 +17,7 @@ use ganglion_consensus::ledger::stages::{Stage, stages};
 use ganglion_runtime::proofs::audit::{self, read_epoch, verdict};
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Cut, Epoch, Manifest};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::api::Client;
 use crate::api::types::{ReplayReport, RowReport};
@@ -171,6 +171,22 @@ pub(crate) fn export(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
     output::print_json(&dump)
 }
 
+#[derive(Serialize)]
+struct Diff {
+    epoch: u64,
+    equal: bool,
+    cuts: Sides<String>,
+    /// The root of its own cut that a side's rows do not hash to, which marks the faulty side.
+    misses: Sides<Option<&'static str>>,
+    difference: Option<RowReport>,
+}
+
+#[derive(Serialize)]
+struct Sides<T> {
+    ours: T,
+    theirs: T,
+}
+
 pub(crate) fn diff(global: &Global, args: &DiffArgs) -> Result<(), Failure> {
     let (our_cut, ours) = match &args.from.dir {
         None => dump_of(&args.from.api.client(global)?, args.epoch)?,
@@ -183,42 +199,41 @@ pub(crate) fn diff(global: &Global, args: &DiffArgs) -> Result<(), Failure> {
     };
 
     let found = audit::first_difference(&ours, &theirs);
-    let report = json!({
-        "schema": "ganglion/epoch-diff/1",
-        "epoch": args.epoch,
-        "equal": found.is_none() && our_cut == their_cut,
-        "cuts": {"ours": our_cut.id().to_hex(), "theirs": their_cut.id().to_hex()},
-        // The faulty side is the one whose rows do not hash to its own cut's roots.
-        "misses": {
-            "ours": audit::missed_root(&our_cut, &ours),
-            "theirs": audit::missed_root(&their_cut, &theirs),
+    let report = Diff {
+        epoch: args.epoch,
+        equal: found.is_none() && our_cut == their_cut,
+        cuts: Sides { ours: our_cut.id().to_hex(), theirs: their_cut.id().to_hex() },
+        misses: Sides {
+            ours: audit::missed_root(&our_cut, &ours),
+            theirs: audit::missed_root(&their_cut, &theirs),
         },
-        "difference": found.as_ref().map(RowReport::from),
-    });
+        difference: found.as_ref().map(RowReport::from),
+    };
 
     if global.json {
-        output::print_json(&report)?;
+        output::print_json(&output::tagged("ganglion/epoch-diff/1", &report))?;
     } else {
-        output::print(&diff_text(&report, found.as_ref().map(RowReport::from)))?;
+        output::print(&diff_text(&report))?;
     }
-    match report["equal"].as_bool() {
-        Some(true) => Ok(()),
-        _ => Err(Failure::check(Code::EPOCHS_DIFFER, format!("epoch {} differs", args.epoch))),
+    if !report.equal {
+        return Err(Failure::check(Code::EPOCHS_DIFFER, format!("epoch {} differs", args.epoch)));
     }
+    Ok(())
 }
 
-fn diff_text(report: &Value, row: Option<RowReport>) -> String {
+fn diff_text(Diff { cuts, misses, difference, .. }: &Diff) -> String {
     let mut text = String::new();
-    for side in ["ours", "theirs"] {
-        let cut = report["cuts"][side].as_str().unwrap_or_default();
-        let roots = report["misses"][side].as_str().map_or_else(
+    for (side, cut, missed) in
+        [("ours", &cuts.ours, misses.ours), ("theirs", &cuts.theirs, misses.theirs)]
+    {
+        let roots = missed.map_or_else(
             || "rows match its roots".into(),
             |root| format!("rows do NOT match its {root}"),
         );
         let _ = writeln!(text, "{side:7} cut {}, {roots}", short_hash(cut));
     }
-    match row {
-        Some(row) => text.push_str(&row_text(&row, "ours  ", "theirs")),
+    match difference {
+        Some(row) => text.push_str(&row_text(row, "ours  ", "theirs")),
         None => text.push_str("no row differs\n"),
     }
     text

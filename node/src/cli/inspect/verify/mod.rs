@@ -1,38 +1,29 @@
 //! `ganglion verify`: checks a reward proof against a trusted checkpoint, without a node.
 
-mod backward;
+mod report;
 
-use std::fmt::Write as _;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use ganglion_api::TrackOutcome;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::footprint::{self, quoting_bytes};
 use ganglion_base::text;
-use ganglion_consensus::ledger::{ResultExtensions, ResultRow, State};
+use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::{Checkpoint, ProofError, Proven};
-use ganglion_runtime::proofs::{BackwardProof, FILE_BYTES_MAX, ProofFile, Refusal, check};
-use ganglion_types::{CutId, Epoch, EpochProof, SubnetId};
-use serde_json::{Value, json};
+use ganglion_runtime::proofs::{BackwardProof, Claim, FILE_BYTES_MAX, ProofFile, Refusal, check};
+use ganglion_types::{CutId, Epoch, SubnetId};
+use serde::Serialize;
 
-use crate::api::competition::PayoutOutcome;
-use crate::api::types::MarkingReport;
+use self::report::{Header, Report};
 use crate::cli::{Global, output};
 use crate::manifest;
 
-/// Properties that a proof cannot establish, listed in every report.
-const NOT_CHECKED: [&str; 4] = [
-    "that the checkpoint is right: you supplied it, and everything else depends on it",
-    "that the items behind the cuts are still available",
-    "that the roots follow from the items: replay the epoch for that",
-    "that the last cut was anchored anywhere outside the subnet",
-];
-const PUBLISHER_NOT_CHECKED: &str =
-    "that the publisher anchors only true cuts: you named it, and everything else depends on it";
+const SCHEMA: &str = "ganglion/verify/1";
+const CANONICAL: &str =
+    "every part is canonically encoded, and the checkpoint's cut has the given id";
 
 /// Verify a proof of one row, without a node or keys
 #[derive(Debug, Args)]
@@ -65,8 +56,7 @@ pub(crate) struct VerifyArgs {
 
 /// The outcome of a valid proof.
 struct Verified {
-    report: Value,
-    header: ResultExtensions,
+    report: Report,
     subnet: SubnetId,
     /// The cut that an anchor must name.
     cut: Checkpoint,
@@ -89,9 +79,8 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
         trusted = Some(Checkpoint { epoch: Epoch::GENESIS, cut: state.head() });
     }
 
-    let verified =
-        if is_backward { backward::verify(&bytes, trusted) } else { forward(&bytes, trusted) };
-    let Verified { mut report, header, subnet, cut } = match verified {
+    let verified = if is_backward { backward(&bytes, trusted) } else { forward(&bytes, trusted) };
+    let Verified { mut report, subnet, cut } = match verified {
         Ok(found) if genesis.is_some_and(|state| *state.subnet() != found.subnet) => {
             let error = ProofError::Subnet { epoch: found.cut.epoch };
             return refuse(global, &error.into(), is_backward);
@@ -101,15 +90,15 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     };
 
     if trusted.is_none() {
-        report["not_checked"][0] = PUBLISHER_NOT_CHECKED.into();
-        if args.genesis.is_none()
-            && let Some(list) = report["not_checked"].as_array_mut()
-        {
-            list.insert(1, "that this is your subnet: compare its id, or add --genesis".into());
-        }
+        report.trust_publisher(args.genesis.is_some());
     }
-    args.anchored.check(subnet, cut, &bytes, &mut report)?;
-    if global.json { output::print_json(&report) } else { output::print(&text(&report, &header)) }
+    if let Some(anchor) = args.anchored.check(subnet, cut, &bytes)? {
+        report.add_anchor(anchor);
+    }
+    if global.json {
+        return output::print_json(&output::tagged(SCHEMA, report));
+    }
+    output::print(&report.text())
 }
 
 /// Verifies a forward proof. Without a trusted cut, the caller must check its anchor.
@@ -119,21 +108,42 @@ fn forward(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verified, Refusa
         None => ProofFile::parse(bytes)?.checkpoint,
     };
     let (proof, proven, header) = check(bytes, checkpoint)?;
-    let mut report = report(&proof, &proven, checkpoint);
-    if let Some(header) = header {
-        report["header"] = json!(PayoutOutcome::from(header));
-        let tracks = TrackOutcome::all(&header);
-        if !tracks.is_empty() {
-            report["header"]["tracks"] = json!(tracks);
-        }
-    }
     let cut = Checkpoint { epoch: proven.epoch, cut: proven.cut };
-    Ok(Verified { report, header: header.unwrap_or_default(), subnet: proof.subnet, cut })
+    let claim = Claim::Payout {
+        epoch: proven.epoch,
+        uid: proven.uid,
+        hotkey: proof.hotkey,
+        row: proof.row,
+    };
+    let mut report = Report::new(proof.subnet, checkpoint, cut, claim, checked(&proven));
+    report.header = header.map(Header::from);
+    Ok(Verified { report, subnet: proof.subnet, cut })
+}
+
+/// Verifies a backward proof. Without a trusted cut, the caller must check its anchor.
+fn backward(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verified, Refusal> {
+    let proof = BackwardProof::parse(bytes)?;
+    let cut = trusted.unwrap_or(proof.checkpoint);
+    let checked = vec![
+        CANONICAL.into(),
+        "Merkle paths lead from that cut back to the row, so no signature is relied on".into(),
+    ];
+    let mut report = Report::new(proof.subnet, cut, cut, proof.verify(cut)?, checked);
+    report.direction = Some("backward");
+    Ok(Verified { report, subnet: proof.subnet, cut })
+}
+
+#[derive(Serialize)]
+struct Refused {
+    holds: bool,
+    code: &'static str,
+    reason: String,
 }
 
 fn refuse(global: &Global, refusal: &Refusal, is_backward: bool) -> Result<(), Failure> {
     if global.json {
-        output::print_json(&refusal_json(refusal))?;
+        let report = Refused { holds: false, code: refusal.code(), reason: refusal.to_string() };
+        output::print_json(&output::tagged(SCHEMA, report))?;
     }
     let message = format!("proof verification failed ({}): {refusal}", refusal.code());
     let failure = Failure::check(Code::PROOF_REFUSED, message);
@@ -178,52 +188,10 @@ fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     }
 }
 
-fn refusal_json(refusal: &Refusal) -> Value {
-    json!({
-        "schema": "ganglion/verify/1",
-        "holds": false,
-        "code": refusal.code(),
-        "reason": refusal.to_string(),
-    })
-}
-
-fn row_json(row: &[u8]) -> Option<Value> {
-    ResultRow::from_bytes(row).map(|row| {
-        let mut shown = json!({
-            "coldkey": row.coldkey.to_string(),
-            "paid_rao": output::rao_json(row.paid),
-            "paid": row.paid.to_string(),
-            "consensus": row.consensus,
-            "incentive": row.incentive,
-            "dividends": row.dividends,
-        });
-        if let Some(assessment) = row.marking {
-            shown["marking"] = json!(MarkingReport::from(assessment));
-        }
-        shown
-    })
-}
-
-fn report(proof: &EpochProof, proven: &Proven, checkpoint: Checkpoint) -> Value {
-    json!({
-        "schema": "ganglion/verify/1",
-        "holds": true,
-        "subnet": proof.subnet.to_hex(),
-        "checkpoint": {"epoch": checkpoint.epoch.get(), "cut_id": checkpoint.cut.to_hex()},
-        "epoch": proven.epoch.get(),
-        "cut": proven.cut.to_hex(),
-        "uid": proven.uid.get(),
-        "hotkey": proof.hotkey.to_string(),
-        "row": row_json(&proof.row),
-        "checked": checked(proven),
-        "not_checked": NOT_CHECKED,
-    })
-}
-
 fn checked(proven: &Proven) -> Vec<String> {
     let Proven { cuts, certificates, signatures, committees, .. } = proven;
     vec![
-        "every part is canonically encoded, and the checkpoint's cut has the given id".into(),
+        CANONICAL.into(),
         format!("{cuts} cuts form an unbroken chain from the checkpoint in this subnet"),
         format!("{committees} committees match the ones that the preceding cuts commit to"),
         format!(
@@ -232,55 +200,4 @@ fn checked(proven: &Proven) -> Vec<String> {
         ),
         "the row is included in the result of the last cut and names the hotkey".into(),
     ]
-}
-
-fn text(report: &Value, header: &ResultExtensions) -> String {
-    let mut text = String::new();
-    let string = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    let mut line = |name: &str, value: String| {
-        let _ = writeln!(text, "{name:11} {}", text::line(&value));
-    };
-
-    if let Some(era) = report.get("era") {
-        line("proven", format!("the era of epochs {} to {}", era["first"], era["last"]));
-        line("coldkey", string(&report["coldkey"]));
-        for name in ["mining", "validating", "delegators"] {
-            line(name, format!("{} units", string(&report["pay"][name])));
-        }
-    } else {
-        line("proven", format!("epoch {}, uid {}", report["epoch"], report["uid"]));
-        line("hotkey", string(&report["hotkey"]));
-    }
-    if report["row"].is_object() {
-        let row = &report["row"];
-        line("paid", format!("{} units to {}", string(&row["paid"]), string(&row["coldkey"])));
-        if let Some(reason) = row["marking"]["reason"].as_str() {
-            line("marking", reason.into());
-        }
-    }
-    for (name, value) in super::payout::lines(&(*header).into(), &TrackOutcome::all(header)) {
-        line(name, value);
-    }
-
-    line("subnet", string(&report["subnet"]));
-    if report["direction"] != "backward" {
-        line("cut", string(&report["cut"]));
-    }
-    let start = &report["checkpoint"];
-    line("checkpoint", format!("epoch {}, cut {}", start["epoch"], string(&start["cut_id"])));
-    if report["anchor"].is_object() {
-        let anchor = &report["anchor"];
-        let chain = string(&anchor["chain"]);
-        let height = string(&anchor["height"]);
-        line("anchored", format!("by {} on {chain}, block {height}", string(&anchor["publisher"])));
-        line("transaction", string(&anchor["transaction"]));
-        line("since", format!("Unix time {} by the chain's clock", string(&anchor["time"])));
-    }
-
-    for (name, list) in [("checked", "checked"), ("NOT checked", "not_checked")] {
-        for entry in report[list].as_array().into_iter().flatten() {
-            line(name, string(entry));
-        }
-    }
-    text
 }

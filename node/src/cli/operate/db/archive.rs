@@ -13,7 +13,7 @@ use ganglion_persist::archive::{self, ArchiveError, Moved, cut_in};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_storage::OpenError;
 use ganglion_types::Manifest;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
@@ -182,20 +182,24 @@ fn check(
     Ok(())
 }
 
+#[derive(Serialize)]
+struct Report {
+    snapshot: Option<u64>,
+    first: u64,
+    last: u64,
+    epochs: u64,
+    bytes: u64,
+}
+
 fn report(global: &Global, moved: &Moved, verb: &str, to_stderr: bool) -> Result<(), Failure> {
-    let json = json!({
-        "schema": "ganglion/db-archive/1",
-        "snapshot": moved.snapshot,
-        "first": moved.first,
-        "last": moved.last,
-        "epochs": moved.epochs,
-        "bytes": moved.bytes,
-    });
+    let Moved { snapshot, first, last, epochs, bytes, .. } = *moved;
+    let json =
+        output::tagged("ganglion/db-archive/1", Report { snapshot, first, last, epochs, bytes });
     match (to_stderr, global.json) {
         (false, true) => return output::print_json(&json),
         (false, false) => return output::print(&format!("{}\n", summary_line(moved, verb))),
         // Standard output has the archive.
-        (true, true) => output::note(&json.to_string()),
+        (true, true) => output::note(&output::to_value(&json)?.to_string()),
         (true, false) => output::note(&summary_line(moved, verb)),
     }
     Ok(())

@@ -5,7 +5,7 @@ use std::path::Path;
 use clap::Args;
 use ganglion_base::exit::Failure;
 use ganglion_storage::{OpenError, sizes};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::{Global, output};
@@ -18,6 +18,12 @@ pub(in crate::cli) struct CompactArgs {
     node: NodeArgs,
 }
 
+#[derive(Serialize)]
+struct Report {
+    bytes_before: u64,
+    bytes_after: u64,
+}
+
 pub(super) fn run(global: &Global, args: &CompactArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
     let dir = &config.data_dir;
@@ -28,11 +34,8 @@ pub(super) fn run(global: &Global, args: &CompactArgs) -> Result<(), Failure> {
     drop(store);
     let after = bytes_in(dir)?;
     if global.json {
-        return output::print_json(&json!({
-            "schema": "ganglion/db-compact/1",
-            "bytes_before": before,
-            "bytes_after": after,
-        }));
+        let report = Report { bytes_before: before, bytes_after: after };
+        return output::print_json(&output::tagged("ganglion/db-compact/1", report));
     }
     output::print(&format!(
         "The data directory took {} and now takes {}.\n",

@@ -10,10 +10,10 @@ use ganglion_base::exit::Failure;
 use ganglion_persist::waits_for_peer;
 use ganglion_storage::history::certificate_log;
 use ganglion_storage::{
-    Contents, Holder, OpenError, SCHEMA, SigningStatus, inspect, inspect_gaps, look,
+    Contents, Holder, OpenError, RoundCut, SCHEMA, SigningStatus, inspect, inspect_gaps, look,
 };
 use ganglion_types::Hotkey;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::cli::common::stopped_node::{NodeArgs, status};
 use crate::cli::common::tables::Rows;
@@ -59,7 +59,8 @@ pub(super) fn run(global: &Global, args: &InfoArgs) -> Result<(), Failure> {
     gaps.retain(|gap| !gap.is_empty());
     let log = Log { format, gaps };
     if global.json {
-        return output::print_json(&value(&config, &subnet.to_hex(), &contents, &applied, &log));
+        let report = report(&config, subnet.to_hex(), &contents, &applied, &log);
+        return output::print_json(&output::tagged("ganglion/db-info/1", report));
     }
     output::print(&text(&config, &subnet.to_hex(), &contents, &applied, &log))
 }
@@ -125,13 +126,88 @@ fn signing_state(contents: &Contents) -> (&'static str, String) {
     }
 }
 
-fn value(
+#[derive(Serialize)]
+struct Report<'a> {
+    data_dir: String,
+    subnet: String,
+    running: Option<Running<'a>>,
+    formats: Formats,
+    epochs: Epochs,
+    sizes: Vec<Size>,
+    bytes: u64,
+    watermark: Option<Mark>,
+    standing: &'static str,
+    standing_means: String,
+    snapshots: &'a [u64],
+    set_aside: Vec<String>,
+    forks: Vec<Fork>,
+    strays: Vec<String>,
+    damage: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Running<'a> {
+    pid: Option<u32>,
+    signing: Option<&'a str>,
+}
+
+#[derive(Serialize)]
+struct Formats {
+    tables: u32,
+    certificate_log: u32,
+}
+
+#[derive(Serialize)]
+struct Epochs {
+    first: Option<u64>,
+    certified: Option<u64>,
+    applied: Option<u64>,
+    items_from: Option<u64>,
+    skipped: Vec<Gap>,
+}
+
+#[derive(Serialize)]
+struct Gap {
+    first: u64,
+    last: u64,
+}
+
+#[derive(Serialize)]
+struct Size {
+    part: &'static str,
+    files: u64,
+    bytes: u64,
+}
+
+#[derive(Serialize)]
+struct Mark {
+    epoch: u64,
+    round: u32,
+    step: u8,
+    locked: Option<Vote>,
+    valid: Option<Vote>,
+    item_numbers_reserved: u64,
+}
+
+#[derive(Serialize)]
+struct Vote {
+    round: u32,
+    cut: String,
+}
+
+#[derive(Serialize)]
+struct Fork {
+    epoch: u64,
+    proof_holds: bool,
+}
+
+fn report<'a>(
     config: &Config,
-    subnet: &str,
-    contents: &Contents,
-    applied: &TableStatus,
+    subnet: String,
+    contents: &'a Contents,
+    applied: &'a TableStatus,
     log: &Log,
-) -> Value {
+) -> Report<'a> {
     let (certified, log_error) = match &contents.certificates {
         Ok(range) => (*range, None),
         Err(error) => (None, Some(error.to_string())),
@@ -140,51 +216,53 @@ fn value(
         Ok(mark) => (*mark, None),
         Err(error) => (None, Some(error.to_string())),
     };
-    let holder = match contents.holder {
-        Holder::Nobody => Value::Null,
-        Holder::Process(pid) => json!({"pid": pid, "signing": applied.signing}),
+    let running = match contents.holder {
+        Holder::Nobody => None,
+        Holder::Process(pid) => Some(Running { pid, signing: applied.signing.as_deref() }),
     };
-    let round_cut = |value: Option<ganglion_storage::RoundCut>| {
-        value.map(|value| json!({"round": value.round, "cut": hex::encode(value.cut)}))
-    };
+    let vote = |RoundCut { round, cut }| Vote { round, cut: hex::encode(cut) };
     let texts = |paths: &[std::path::PathBuf]| -> Vec<String> {
         paths.iter().map(|path| path.display().to_string()).collect()
     };
-    let damage: Vec<String> =
-        [log_error, mark_error, applied.problem.clone()].into_iter().flatten().collect();
+    let (standing, standing_means) = signing_state(contents);
+    let skipped = log.gaps.iter().map(|gap| Gap { first: *gap.start(), last: *gap.end() });
+    let sizes = contents.groups.iter().map(|group| Size {
+        part: group.name,
+        files: group.files,
+        bytes: group.bytes,
+    });
+    let forks = contents.forks.iter().map(|&(epoch, proof_holds)| Fork { epoch, proof_holds });
 
-    json!({
-        "schema": "ganglion/db-info/1",
-        "data_dir": config.data_dir.to_string_lossy(),
-        "subnet": subnet,
-        "running": holder,
-        "formats": {"tables": applied.schema, "certificate_log": log.format},
-        "epochs": {
-            "first": certified.map(|(first, ..)| first),
-            "certified": certified.map(|(_, last, _)| last),
-            "applied": applied.epoch,
-            "items_from": certified.map(|(.., items_from)| items_from),
-            "skipped": log.gaps.iter().map(|gap| json!({"first": gap.start(), "last": gap.end()}))
-                .collect::<Vec<_>>(),
+    Report {
+        data_dir: config.data_dir.display().to_string(),
+        subnet,
+        running,
+        formats: Formats { tables: applied.schema, certificate_log: log.format },
+        epochs: Epochs {
+            first: certified.map(|(first, ..)| first),
+            certified: certified.map(|(_, last, _)| last),
+            applied: applied.epoch,
+            items_from: certified.map(|(.., items_from)| items_from),
+            skipped: skipped.collect(),
         },
-        "sizes": contents.groups.iter().map(|group| json!({
-            "part": group.name, "files": group.files, "bytes": group.bytes,
-        })).collect::<Vec<_>>(),
-        "bytes": total(contents),
-        "watermark": mark.map(|mark| json!({
-            "epoch": mark.epoch, "round": mark.round, "step": mark.step,
-            "locked": round_cut(mark.locked), "valid": round_cut(mark.valid),
-            "item_numbers_reserved": mark.item_seq_reserved,
-        })),
-        "standing": signing_state(contents).0,
-        "standing_means": signing_state(contents).1,
-        "snapshots": contents.snapshots,
-        "set_aside": texts(&contents.set_aside),
-        "forks": contents.forks.iter().map(|(epoch, proof)| json!({"epoch": epoch, "proof_holds": proof}))
-            .collect::<Vec<_>>(),
-        "strays": texts(&contents.strays),
-        "damage": damage,
-    })
+        sizes: sizes.collect(),
+        bytes: total(contents),
+        watermark: mark.map(|mark| Mark {
+            epoch: mark.epoch,
+            round: mark.round,
+            step: mark.step,
+            locked: mark.locked.map(vote),
+            valid: mark.valid.map(vote),
+            item_numbers_reserved: mark.item_seq_reserved,
+        }),
+        standing,
+        standing_means,
+        snapshots: &contents.snapshots,
+        set_aside: texts(&contents.set_aside),
+        forks: forks.collect(),
+        strays: texts(&contents.strays),
+        damage: [log_error, mark_error, applied.problem.clone()].into_iter().flatten().collect(),
+    }
 }
 
 fn total(contents: &Contents) -> u64 {
