@@ -82,12 +82,12 @@ impl ApiError {
         Self::unavailable(message).with_retry_after(1)
     }
 
-    /// Creates the 503 error of a node that does not host the leader. Retrying does not help.
     /// Like [`Self::busy`], for a condition that outlasts a client's retries.
     pub(super) fn unavailable(message: impl Into<String>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
     }
 
+    /// Creates the 503 error of a node that does not host the leader. Retrying does not help.
     pub(super) fn not_hosted() -> Self {
         let message =
             "the miners of a competition are offline, and this node does not host the leader";

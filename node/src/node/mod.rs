@@ -66,6 +66,8 @@ pub async fn run_with(
     let gateway = node.gateway();
     let mut running = node.start()?;
     let mut serving = listeners.serve(context, routes, Some(gateway))?;
+    // The ports must close when this server stops.
+    drop(listeners);
     let upkeep = tokio::spawn(metrics::upkeep(exporter));
     let outcome = running.wait(&mut serving.task, shutdown).await;
 

@@ -151,31 +151,31 @@ const fn restart(bug: Bug) -> Entry {
 const fn storage(bug: Bug) -> Entry {
     match bug {
         Bug::RecordNotSynced => (
-            "storage/src/agreement_log.rs",
+            "storage/src/signing/agreement_log.rs",
             "spacejam/sled#1452, #1351: a flush that does not sync",
         ),
         Bug::NameNotSynced => (
-            "storage/src/frame.rs",
+            "storage/src/files/frame.rs",
             "etcd-io/etcd#6368: the directory is not synced after a rename",
         ),
         Bug::SyncTriedAgain => (
-            "storage/src/agreement_log.rs",
+            "storage/src/signing/agreement_log.rs",
             "the fsync errors of PostgreSQL; tursodatabase/turso#3077, neondatabase/neon#8140",
         ),
         Bug::CertificateNotSynced => (
-            "storage/src/certificate_log/mod.rs",
+            "storage/src/history/certificate_log/mod.rs",
             "komora-io/marble#12: appended, not synced, and then referred to",
         ),
         Bug::TablesBeforeLog => (
-            "storage/src/store.rs",
+            "storage/src/store/mod.rs",
             "etcd-io/etcd#10508: applied to the database before it is in the log",
         ),
         Bug::TornTailKept => (
-            "storage/src/frame.rs",
+            "storage/src/files/frame.rs",
             "tendermint/tendermint#3089, #3246: a write torn by a crash stays in the log",
         ),
         Bug::WatermarkOneSlot => (
-            "storage/src/watermark.rs",
+            "storage/src/signing/watermark.rs",
             "tendermint/tendermint#10108: the last sign state is overwritten in place",
         ),
         _ => ("persist/src/snapshots/mod.rs", OWN),

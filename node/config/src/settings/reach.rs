@@ -1,9 +1,8 @@
 //! The settings `nat` and `relay`.
 
-use super::resolve::Resolver;
+
 use super::{Nat, Relay};
 
-impl Resolver<'_> {}
 
 pub(super) fn nat(text: &str) -> Result<Nat, String> {
     match text {

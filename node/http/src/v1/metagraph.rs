@@ -49,7 +49,7 @@ pub(crate) fn last_result(app: &App, now: &Snapshot) -> Result<Arc<EpochResult>,
         Some(result) if result.header.epoch == epoch => Ok(Arc::clone(result)),
         _ if epoch == Epoch::GENESIS => Ok(Arc::default()),
         _ => epochs::result(&app.reader()?, epoch)?.map(Arc::new).ok_or_else(|| {
-            ApiError::unavailable(format!(
+            ApiError::busy(format!(
                 "the rewards of epoch {epoch} are unknown, because this node has just started \
                  from its snapshot; try again when the node has the next epoch"
             ))

@@ -31,7 +31,7 @@ pub(super) fn no_package() -> ApiError {
 fn store(app: &App) -> Result<&Packages, ApiError> {
     app.context.packages.as_ref().ok_or_else(|| {
         match app.context.view.state().task_params().and_then(PackageId::of) {
-            Some(_) => ApiError::busy("the node is still joining the subnet"),
+            Some(_) => ApiError::unavailable("the node is still joining the subnet"),
             None => no_package(),
         }
     })

@@ -14,7 +14,7 @@ never labels, and every label has a bounded set of values. Histograms are export
 The *since* column shows when a metric first appears. Failure series that alerts depend on are exported as 0 from the start,
 so that the first failure registers as an increase. Other label values appear with their first event.
 
-This page is generated from the table in `node/services/src/metrics/table`, and a test checks that it is current.
+This page is generated from the table in `node/runtime/src/metrics/table`, and a test checks that it is current.
 Regenerate it with `GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference`.
 
 [Monitoring](operating/monitoring.md) explains how to use them. Scrape configurations, alerts with runbooks, and dashboards are in `deploy/`.

@@ -54,7 +54,7 @@ fn table_lists_exactly_the_recorded_metrics() {
     let listed: BTreeSet<String> = table::all().map(|metric| metric.name.to_owned()).collect();
     let counted: BTreeSet<String> = named().into_iter().filter(|name| !is_crate(name)).collect();
     let unlisted: Vec<&String> = counted.difference(&listed).collect();
-    assert!(unlisted.is_empty(), "not in node/services/src/metrics/table: {unlisted:?}");
+    assert!(unlisted.is_empty(), "not in node/runtime/src/metrics/table: {unlisted:?}");
     let uncounted: Vec<&String> = listed
         .difference(&counted)
         .filter(|name| !libp2p_metrics.contains(name.as_str()))
