@@ -4,11 +4,11 @@
 use std::path::{Path, PathBuf};
 
 use axum::Router;
+use ganglion_config::keys::{KeyError, KeyFile, PasswordSource};
 use ganglion_config::wallet::{self, Sr25519Key, WalletError};
 use metrics_exporter_prometheus::{PrometheusBuilder, PrometheusHandle};
 
 use crate::http::{self, Context};
-use crate::keys::{KeyError, KeyFile, PasswordSource};
 
 pub use crate::models::fuzzing::{digits, learner};
 pub use ganglion_admin::history::{HistoryError, HistoryFile, Local};

@@ -168,9 +168,6 @@ impl HistoryFile {
     }
 
     /// Parses a file, and verifies its schema, checksum and signature.
-    ///
-    /// # Errors
-    /// See [`HistoryError`].
     pub fn parse(text: &str) -> Result<Self, HistoryError> {
         let form = |error: serde_json::Error| HistoryError::Form(error.to_string());
         let value: serde_json::Value = serde_json::from_str(text).map_err(form)?;

@@ -47,9 +47,6 @@ pub fn check(text: &str) -> Result<(), JsonError> {
 }
 
 /// Like [`check`], and also requires that a client can read the value.
-///
-/// # Errors
-/// Any [`JsonError`].
 pub fn check_for_clients(text: &str) -> Result<(), JsonError> {
     check(text)?;
     let escape = memmem::Finder::new(br"\u");

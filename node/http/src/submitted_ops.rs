@@ -4,9 +4,10 @@
 //! from executing. [`spawn_resubmitter`] resubmits such operations once their nonce is next.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, Once};
 
 use ganglion_api::OutcomeKind;
+use ganglion_base::lock;
 use ganglion_consensus::ledger::{NONCE_WINDOW, State, admissible};
 use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::{
@@ -130,7 +131,7 @@ impl Default for SubmittedOps {
 
 impl SubmittedOps {
     fn table(&self) -> MutexGuard<'_, Table> {
-        self.table.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.table)
     }
 
     /// Records an operation, unless that would violate `claim`. Returns whether it is new.

@@ -1,7 +1,8 @@
 //! Keeps every task, answer, score and time of a local run as JSON lines, for `dev --log`.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
+use ganglion_base::lock;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
@@ -29,7 +30,7 @@ pub struct AnswerLog(Arc<Mutex<Vec<u8>>>);
 
 impl AnswerLog {
     fn bytes(&self) -> MutexGuard<'_, Vec<u8>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 
     pub(super) fn add(&self, line: &Line<'_>) {

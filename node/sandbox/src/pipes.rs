@@ -1,9 +1,10 @@
 //! A runner's standard streams, with bounds on what it may print.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use ganglion_base::units::show_bytes;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::process::{Child, ChildStderr, ChildStdin, ChildStdout};
@@ -77,7 +78,7 @@ impl RunnerLog {
     }
 
     fn tail(&self) -> MutexGuard<'_, Vec<u8>> {
-        self.tail.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.tail)
     }
 
     /// Returns the last line of standard error, without control characters.

@@ -40,9 +40,9 @@ use clap::{ArgAction, Args, CommandFactory as _, FromArgMatches as _, Parser, Su
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::{Exit, Failure};
 use ganglion_base::hint_for_exhaustion;
+use ganglion_config::home::Home;
 
 use self::steps::signing::staking;
-use crate::home::Home;
 
 /// A node for decentralized AI subnets: no coordinator, certified rewards.
 #[derive(Debug, Parser)]

@@ -6,20 +6,20 @@ use clap::{Args, Subcommand};
 use ganglion_admin::service::unit::Unit;
 use ganglion_admin::service::{Service, account, checked_name, default_name, of_node, systemd};
 use ganglion_api::states::WorkerStatus;
+use ganglion_api::types::Status;
+use ganglion_api::{Client, reachable};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
+use ganglion_config::keys::{KeyFile, Password};
+use ganglion_config::settings::{Config, ConfigArgs, FILE_NAME};
 use ganglion_storage::{DirectoryLock, Holder};
 use serde::Serialize;
 
 use super::common::settings;
-use crate::api::types::Status;
-use crate::api::{Client, reachable};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::{Global, output};
-use crate::config::{Config, ConfigArgs, FILE_NAME};
-use crate::keys::{KeyFile, Password};
 
 /// How long the command watches a service that is starting.
 const START_WAIT: Duration = Duration::from_secs(30);
@@ -86,7 +86,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
         ));
     }
 
-    let manifest = crate::manifest::load(&config.manifest)?;
+    let manifest = ganglion_config::manifest::load(&config.manifest)?;
     let key = KeyFile::read(&config.hotkey)?;
     let service =
         Service::named(&args.name.clone().unwrap_or_else(|| default_name(&config.data_dir)));

@@ -2,8 +2,7 @@
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-
-use crate::config::SETTINGS;
+use ganglion_config::settings::SETTINGS;
 
 const PREFIX: &str = "GANGLION_";
 /// The variables that are no settings, without the prefix.

@@ -2,15 +2,15 @@
 
 use std::time::Duration;
 
+use ganglion_api::Client;
 use ganglion_api::types::AnchorStatus;
 use ganglion_base::diagnostics::Code;
+use ganglion_config::settings::AnchorBackend;
 use ganglion_runtime::anchors::{chains, stored_parked_reason};
 use tokio::time::timeout;
 
 use super::machine::RESPONSE_TIMEOUT;
 use super::{Report, Target};
-use crate::api::Client;
-use crate::config::AnchorBackend;
 
 /// Timeout for querying the anchor chain, which takes several requests.
 const CHAIN_TIMEOUT: Duration = RESPONSE_TIMEOUT.saturating_mul(6);

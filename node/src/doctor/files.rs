@@ -1,21 +1,20 @@
 //! Checks of the manifest, the hotkey and the data directory.
 
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::files;
+use ganglion_base::units::show_bytes;
+use ganglion_config::keys::{KeyFile, KeyKind, PasswordSource};
+use ganglion_config::manifest::{self, Committee};
+use ganglion_config::settings::Config;
 use ganglion_runtime::Obstacle;
 use ganglion_storage::{Contents, DirectoryLock, Holder, OpenError, SigningStatus, inspect};
 use ganglion_types::{Hotkey, Manifest};
 
 use super::{LoadedKey, Report, Target};
-use crate::config::Config;
-use crate::keys::{KeyFile, KeyKind, PasswordSource};
-use crate::manifest::{self, Committee};
 use crate::node::NodeError;
-use crate::units::show_bytes;
 
 /// Free bytes below which disk space is an error, because the next epochs may not fit.
 const CRITICAL_SPACE: u64 = 64 << 20;

@@ -4,12 +4,12 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
+use ganglion_base::units::{show_bytes, show_ms};
 use ganglion_p2p::limits::{PARTNER_PEERS_MAX, SPARE_CONNECTIONS};
 use ganglion_runtime::status::memory::Memory;
 use ganglion_types::Manifest;
 
 use super::{Report, Target};
-use crate::units::{show_bytes, show_ms};
 
 /// Free bytes below which a node with a built-in worker is likely to be OOM-killed.
 const CRITICAL_MEMORY: u64 = 128 << 20;
@@ -82,7 +82,7 @@ fn open_files_limit(limits: &str) -> Option<u64> {
 /// Detects a slow clock, using the fact that no epoch is certified before its window ends.
 pub(super) fn clock(target: &Target, report: &mut Report) {
     let manifest = &target.manifest;
-    let now = crate::units::now_ms();
+    let now = ganglion_base::units::now_ms();
     let epochs = target.certified.unwrap_or_default();
     if synchronised() == Some(false) {
         report.warning(Code::CLOCK_FREE, "the system does not synchronise its clock");

@@ -22,11 +22,11 @@ use ed25519_dalek::SigningKey;
 use ganglion_admin::owner::is_of_another_user;
 use ganglion_base::diagnostics::{Code, Diagnose};
 use ganglion_base::text;
+use ganglion_config::keys::KeyPair;
 use ganglion_types::{Hotkey, Manifest};
 use serde::Serialize;
 
 use crate::config::{self, Config};
-use crate::keys::KeyPair;
 
 /// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]

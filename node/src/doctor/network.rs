@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_base::diagnostics::Code;
+use ganglion_config::keys::peer_id;
+use ganglion_config::settings::{Address, Config};
 use ganglion_p2p::{self as p2p, is_public, local_address_for};
 use ganglion_runtime::status::condition::describe_mismatch;
 use multiaddr::{Multiaddr, Protocol};
 
 use super::machine::RESPONSE_TIMEOUT;
 use super::{Report, Target};
-use crate::config::{Address, Config};
-use crate::keys::peer_id;
 
 /// A host and a TCP port of a multiaddr.
 struct Endpoint {

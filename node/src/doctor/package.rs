@@ -2,15 +2,15 @@
 
 use ganglion_api::package::PackageStatus;
 use ganglion_api::states::Confinement;
+use ganglion_api::{Client, reachable};
 use ganglion_base::diagnostics::Code;
+use ganglion_config::settings::{Config, Worker};
 use ganglion_package::{AllowList, Host, read_test_data};
 use ganglion_types::Manifest;
 use ganglion_types::package::PackageId;
 use ganglion_worker::Enforcement;
 
 use super::{Report, Target};
-use crate::api::{Client, reachable};
-use crate::config::{Config, Worker};
 
 pub(crate) const PACKAGE_REMEDY: &str = "Set package_worker to validator or miner to run the subnet's \
     package, and consent with `ganglion package allow`. `ganglion join LINE --validate` or `--mine` does both.";

@@ -6,14 +6,14 @@ use std::path::Path;
 use ganglion_api::room::least_room;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_bytes;
+use ganglion_config::settings::Config;
 use ganglion_package::RESERVE_BYTES;
 use ganglion_runtime::TESTNET_MARKER;
 use ganglion_types::Manifest;
 
 use super::Report;
 use crate::cli::output;
-use crate::config::Config;
-use crate::units::show_bytes;
 
 const HINT: &str = "Free disk space, or raise submission_quota if it is set. The committee can \
     lower competition.max_bytes instead, or max_allowed_uids and max_validators.";

@@ -2,14 +2,13 @@
 
 use ganglion_api::condition::{Notice, NoticeLevel};
 use ganglion_api::states::{NodeRole, Reach};
-use ganglion_api::types::Status;
+use ganglion_api::types::{Ready, Status};
+use ganglion_api::{ApiError, Client, reachable};
 use ganglion_base::diagnostics::Code;
 use ganglion_p2p::Nat;
 use ganglion_runtime::status::connectivity::{reached_text, unreachable_text};
 
 use super::{Report, Target};
-use crate::api::types::Ready;
-use crate::api::{ApiError, Client, reachable};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

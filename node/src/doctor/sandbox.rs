@@ -1,8 +1,10 @@
 //! Tests the sandbox in which a competition's submissions run.
 
+use ganglion_api::{Client, reachable};
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_bytes;
 use ganglion_config::intended_role;
+use ganglion_config::settings::Config;
 use ganglion_package::{limits_of, subnet_of};
 use ganglion_runtime::competition::sandbox::{SHARED_CARD, sandbox_of};
 use ganglion_runtime::rounds::jobs::decide_loading;
@@ -11,9 +13,7 @@ use ganglion_types::package::PackageId;
 use ganglion_types::{Competition, Manifest, Role};
 
 use super::{Report, Target, worker};
-use crate::api::{Client, reachable};
 use crate::cli::steps::subnet::current::Current;
-use crate::config::Config;
 
 /// What a validator of a competition with a GPU is told before it has any stake.
 pub(crate) const DRIVER_WARNING: &str = "Warning: entries will reach the GPU's driver, and a bug in that \

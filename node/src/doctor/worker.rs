@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
 use ganglion_config::intended_track;
+use ganglion_config::settings::Worker;
 use ganglion_package::{Host, worker_spec};
 use ganglion_runtime::rounds::report::track_setups;
 use ganglion_runtime::rounds::workers::server_options;
@@ -13,7 +14,6 @@ use tokio::time::timeout;
 
 use super::package::{PACKAGE_REMEDY, lacks_package_worker};
 use super::{Report, Target};
-use crate::config::Worker;
 use crate::models;
 
 /// Longest wait for a worker to load; a node waits longer.

@@ -12,11 +12,10 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::pause;
+use ganglion_base::units::{now_ms, show_bytes, show_ms};
 use ganglion_package::Progress;
 use reqwest::blocking::{Client, Response};
 use sha2::{Digest as _, Sha256};
-
-use crate::units::{now_ms, show_bytes, show_ms};
 
 /// Maximum consecutive attempts without progress.
 const ATTEMPTS_MAX: u32 = 3;

@@ -1,9 +1,9 @@
 //! Finds the reasons why cross-marking cannot work in a subnet, or works badly.
 
+use ganglion_config::manifest::Committee;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Marking, Role};
 
-use crate::manifest::Committee;
 use crate::models;
 
 /// With fewer validators, one of them has at least a third of the stake and is exempt.

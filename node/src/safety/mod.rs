@@ -6,12 +6,12 @@ pub(crate) mod periods;
 
 use std::collections::BTreeMap;
 
+use ganglion_config::manifest::Committee;
 use ganglion_types::extensions::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::{Coldkey, Manifest, Rao};
 
 use crate::abbreviation::short;
-use crate::manifest::Committee;
 use crate::models::DEFAULT_PACK;
 
 const PUBLIC: &str = "the public preset";
@@ -163,7 +163,7 @@ mod tests {
     use ganglion_types::{GenesisParticipant, Role};
 
     use super::*;
-    use crate::keys::KeyPair;
+    use ganglion_config::keys::KeyPair;
 
     pub(super) fn founded(founders: u8, stake: u64, reserve: u64) -> Manifest {
         let mut manifest = Manifest::clone(ganglion_runtime::fixture::genesis(true).manifest());

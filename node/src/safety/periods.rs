@@ -1,11 +1,11 @@
 //! The periods in which operators can react, and how long they must be in a public subnet.
 
+use ganglion_base::units::show_ms;
 use ganglion_types::extensions::Rules;
 use ganglion_types::parameters::Declaration;
 use ganglion_types::{Hyperparameters, Manifest, Parameters};
 
 use super::marking::UNBONDING_PER_WARM_UP;
-use crate::units::show_ms;
 
 const HOUR: u64 = 3_600_000;
 const DAY: u64 = 24 * HOUR;

@@ -126,9 +126,6 @@ impl Diagnose for ControlError {
 }
 
 /// Sends a command and waits for its result. Calls `note` for each progress message.
-///
-/// # Errors
-/// See [`ControlError`].
 pub async fn give(
     layout: &Layout,
     order: &Order,

@@ -331,9 +331,6 @@ impl WorkerHandle {
     }
 
     /// Asks the miner's model for an answer within `limit`, which includes time in the queue.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`].
     pub async fn forward(
         &self,
         input: Vec<u8>,
@@ -455,9 +452,6 @@ impl WorkerHandle {
 
     /// Sends the worker an epoch's results, and optionally the validators' latest scores. Succeeds
     /// if the worker does not implement `feedback`.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`].
     pub async fn feedback(
         &self,
         mut feedback: Feedback,
@@ -480,9 +474,6 @@ impl WorkerHandle {
 
     /// Asks the worker whether it can serve. A worker that replies "method not found" counts as
     /// healthy.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`].
     pub async fn health(&self) -> Result<Health, WorkerError> {
         match self.ask(Request::Health {}, self.limits().health, Class::Internal).await {
             Err(error) if unknown_method(&error) => Ok(Health { ok: true, message: None }),

@@ -1,15 +1,16 @@
 //! Forwards a worker's stderr and `log` notifications to the node's log at a bounded rate.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use ganglion_base::bucket::Bucket;
+use ganglion_base::lock;
 use tokio::process::ChildStderr;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use crate::lines::{LineError, LineReader, printable};
 use crate::process::Link;
-use ganglion_base::bucket::Bucket;
 
 /// Maximum number of log lines in a burst.
 const BURST: u32 = 20;
@@ -38,7 +39,7 @@ impl LogLimiter {
     /// Logs one line at a level named as in `tracing`; unknown levels are `info`.
     pub(crate) fn log(&self, level: &str, message: &str) {
         let withheld = {
-            let mut bucket = self.bucket.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut bucket = lock(&self.bucket);
             if !bucket.admit(Instant::now()) {
                 return;
             }

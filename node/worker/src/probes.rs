@@ -55,18 +55,12 @@ pub struct ProbeVerdict {
 
 impl WorkerHandle {
     /// Asks the scorer for a probe.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`].
     pub async fn make_probe(&self, seed: [u8; 32], limit: Duration) -> Result<Probe, WorkerError> {
         self.ask(Request::MakeProbe(MakeProbe { seed: hex::encode(seed) }), limit, Class::Internal)
             .await
     }
 
     /// Asks the scorer to judge the answer to a probe.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`].
     pub async fn score_probe(
         &self,
         call: ScoreProbe,

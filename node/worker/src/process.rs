@@ -8,9 +8,10 @@
 //!    +---------------- BackOff <--------------+          any state --stop--> Stopped
 //! ```
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
@@ -69,19 +70,19 @@ impl Link {
     }
 
     pub(crate) fn standby(&self) -> MutexGuard<'_, Option<Standby>> {
-        self.standby.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.standby)
     }
 
     pub(crate) fn status(&self) -> MutexGuard<'_, ProcessStatus> {
-        self.status.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.status)
     }
 
     pub(crate) fn health(&self) -> MutexGuard<'_, HealthRecord> {
-        self.health.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.health)
     }
 
     pub(crate) fn isolation(&self) -> MutexGuard<'_, Isolation> {
-        self.isolation.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.isolation)
     }
 }
 

@@ -1,8 +1,9 @@
 //! The bounded queue of calls between handles and the task that owns the child process.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
+use ganglion_base::lock;
 use serde_json::value::RawValue;
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::Instant;
@@ -118,7 +119,7 @@ impl CallQueue {
 
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
         // No update can panic halfway, so the queue is consistent even if the mutex is poisoned.
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.waiting)
     }
 
     pub(crate) fn push(&self, call: Call) -> Result<(), WorkerError> {

@@ -55,9 +55,6 @@ impl WorkerHandle {
     /// An output that is not JSON or too long reaches the scorer as a missing output, so that no
     /// miner can make the call fail for the others. Answers that do not fit one line are split
     /// across calls.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`].
     pub async fn score(
         &self,
         input: Vec<u8>,

@@ -58,8 +58,8 @@ fn every_code_is_used() {
     let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
     append_sources(&node.join("src"), &mut sources);
     for name in [
-        "base", "config", "api", "gateway", "wallet", "admin", "http", "runtime", "testnet", "packs",
-        "worker", "sandbox", "package", "play",
+        "base", "config", "api", "gateway", "wallet", "admin", "http", "runtime", "testnet",
+        "packs", "worker", "sandbox", "package", "play",
     ] {
         append_sources(&node.join(name).join("src"), &mut sources);
     }

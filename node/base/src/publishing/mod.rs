@@ -104,9 +104,6 @@ pub enum SelectError {
 
 /// Lists the files of `dir` to publish. `is_wanted` filters the candidates, given each one's path
 /// and whether it is a directory.
-///
-/// # Errors
-/// See [`SelectError`].
 pub fn select_files(
     dir: &Path,
     entries_max: usize,
@@ -118,9 +115,6 @@ pub fn select_files(
 }
 
 /// Like [`select_files`], but opens no file, and so finds no secret.
-///
-/// # Errors
-/// See [`SelectError`].
 pub fn list_files(
     dir: &Path,
     entries_max: usize,

@@ -1,8 +1,6 @@
 //! The settings `nat` and `relay`.
 
-
 use super::{Nat, Relay};
-
 
 pub(super) fn nat(text: &str) -> Result<Nat, String> {
     match text {

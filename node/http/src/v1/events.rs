@@ -3,7 +3,7 @@
 //! While any stream is open, one task polls the view and renders each event once for all streams. A
 //! slow reader skips to the latest event, so nothing queues, and the driver never waits for a reader.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use axum::Extension;
@@ -13,6 +13,7 @@ use axum::http::{HeaderName, header};
 use axum::response::{IntoResponse as _, Response};
 use futures::StreamExt as _;
 use ganglion_api::states::Phase;
+use ganglion_base::lock;
 use ganglion_runtime::status::view::Snapshot;
 use ganglion_types::Epoch;
 use tokio::sync::{Semaphore, watch};
@@ -58,7 +59,7 @@ impl Events {
     }
 
     fn source(&self) -> MutexGuard<'_, Source> {
-        self.source.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.source)
     }
 }
 

@@ -3,7 +3,7 @@
 //! Outcomes are stored with an epoch's result. Where that lacks them, the epoch is executed again.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use axum::extract::rejection::{PathRejection, QueryRejection};
@@ -12,6 +12,7 @@ use axum::{Extension, Json};
 use ganglion_api::states::OpState;
 use ganglion_api::types::{Amount, OpStatus, OperationOutcome};
 use ganglion_api::{FINAL_REFUSALS, OutcomeKind};
+use ganglion_base::lock;
 use ganglion_consensus::ledger::{State as Ledger, VALID_AHEAD_MAX, admissible};
 use ganglion_persist::stored::Outcomes;
 use ganglion_runtime::codes;
@@ -39,7 +40,7 @@ pub(crate) struct Replayed(Mutex<VecDeque<(Epoch, Outcomes)>>);
 
 impl Replayed {
     fn epochs(&self) -> MutexGuard<'_, VecDeque<(Epoch, Outcomes)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 
     fn get(&self, epoch: Epoch, id: &ItemId) -> Option<String> {

@@ -172,26 +172,17 @@ impl Server {
     }
 
     /// Checks that a GET request to [`Self::url`] succeeds.
-    ///
-    /// # Errors
-    /// Any [`ServerError`].
     pub async fn check(&self) -> Result<(), ServerError> {
         self.send(&self.url, None).await.map(drop)
     }
 
     /// Posts `body` to [`Self::url`], and returns a response of at most `limit` bytes.
-    ///
-    /// # Errors
-    /// Any [`ServerError`].
     pub async fn post(&self, body: Vec<u8>, limit: usize) -> Result<Bytes, ServerError> {
         read(self.send(&self.url, Some(body)).await?, limit).await
     }
 
     /// Sends a POST with `body` to `url`, or a GET if there is no body, and parses the JSON
     /// response.
-    ///
-    /// # Errors
-    /// Any [`ServerError`].
     pub async fn json<T: DeserializeOwned>(
         &self,
         url: &str,
@@ -203,9 +194,6 @@ impl Server {
     }
 
     /// Posts a serialised JSON `body` to `url`, and parses the JSON response.
-    ///
-    /// # Errors
-    /// Any [`ServerError`].
     pub async fn post_json<T: DeserializeOwned>(
         &self,
         url: &str,
@@ -217,9 +205,6 @@ impl Server {
 
     /// Sends the known fields of `request` to the server's `model`. Truncation of the input is
     /// reported as an error, and embeddings are split into batches that the server accepts.
-    ///
-    /// # Errors
-    /// Any [`ServerError`].
     pub async fn ask(&self, request: &Request, model: &str) -> Result<Streamed, ServerError> {
         let (path, body) = request.to_server(model);
         let is_embedding = request.route == Route::Embeddings;
@@ -251,9 +236,6 @@ impl Server {
     }
 
     /// Posts `body` unchanged to one of OpenAI's paths.
-    ///
-    /// # Errors
-    /// Any [`ServerError`].
     pub async fn ask_raw(&self, path: &str, body: Vec<u8>) -> Result<Streamed, ServerError> {
         self.open(path, body).await.map(Streamed::new)
     }
@@ -332,9 +314,6 @@ impl Streamed {
     }
 
     /// Reads the whole response into `output`.
-    ///
-    /// # Errors
-    /// Any [`ServerError`].
     pub async fn finish(mut self, output: &mut Output) -> Result<(), ServerError> {
         loop {
             let mut deltas = Vec::new();

@@ -1,9 +1,10 @@
 //! The scorers of the packs that use model servers.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use futures::StreamExt as _;
+use ganglion_base::lock;
 use ganglion_openai::{Output, Request, Server};
 use ganglion_worker::protocol::{
     DrawnTask, Findings, Probe, ProbeVerdict, Rejection, Response, RpcError, Score, ScoreProbe,
@@ -122,7 +123,7 @@ impl Scorer {
     }
 
     fn cached_reference(&self) -> MutexGuard<'_, Option<Reference>> {
-        self.cached_reference.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.cached_reference)
     }
 
     async fn health_check(&self, reference: &Reference) -> Result<(), HealthError> {
@@ -202,7 +203,7 @@ impl Scorer {
                 let evidence =
                     judge::examine(reference, (request, choice, cut), &self.params, true).await;
                 evidence.map(|evidence| {
-                    let mut pools = self.pools.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut pools = lock(&self.pools);
                     if pools.len() >= POOLS_MAX {
                         pools.clear();
                     }

@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use std::{fs, io};
 
 use ganglion_api::types::WitnessSeen;
 use ganglion_base::files::{self, Access};
+use ganglion_base::lock;
 use ganglion_chain::copies::{Compared, LogCopy, Taken};
 use ganglion_chain::embedded::{Entry, Rewrite};
 use ganglion_chain::limits::ENTRIES;
@@ -87,7 +88,7 @@ impl WitnessLogs {
     fn store(&self) -> MutexGuard<'_, LogStore> {
         // Poisoning is harmless: a panic leaves at most a partial last entry, which the next start
         // truncates.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 
     /// Returns a summary of each witness's log.

@@ -1,11 +1,12 @@
 //! Provides the gateway with its view of the subnet and its transport to miners.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use ganglion_api::states::NodeRole;
+use ganglion_base::lock;
 use ganglion_gateway::budget::{Budget, FREE_BYTES, Held};
 use ganglion_gateway::wire::{Failure, SILENCE};
 use ganglion_gateway::{Link, Miner, Node, Subnet, Track};
@@ -112,7 +113,7 @@ impl Outbound {
     }
 
     pub(super) fn call_state(&self) -> Arc<CallState> {
-        let mut call_state = self.call_state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut call_state = lock(&self.call_state);
         self.view.read(|now| {
             if now.state.epoch() != call_state.epoch {
                 *call_state = Arc::new(CallState::of(now));

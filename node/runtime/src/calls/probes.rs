@@ -2,9 +2,10 @@
 //! random times, through the validator's own gateway and through its audit gateways.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use ganglion_gateway::admission::GUARANTEED_STAKE;
 use ganglion_gateway::metrics::probe_ended;
 use ganglion_gateway::wire::{Failure, parse_failure};
@@ -158,14 +159,14 @@ impl Prober {
     }
 
     pub(super) fn note_hotkey(&self, source: usize, hotkey: Option<Hotkey>) {
-        self.hotkeys.lock().unwrap_or_else(PoisonError::into_inner).insert(source, hotkey);
+        lock(&self.hotkeys).insert(source, hotkey);
     }
 
     /// Returns whether the gateway `source` has enough stake that miners guarantee it one
     /// concurrent call under any load.
     pub(super) fn is_guaranteed(&self, source: usize) -> bool {
         let call_state = self.outbound.call_state();
-        let hotkeys = self.hotkeys.lock().unwrap_or_else(PoisonError::into_inner);
+        let hotkeys = lock(&self.hotkeys);
         let hotkey = if source == 0 {
             Some(call_state.subnet.me)
         } else {

@@ -5,8 +5,9 @@ mod file;
 pub(super) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
+use ganglion_base::lock;
 use ganglion_consensus::ledger::{HotkeyChanges, State, TrackState};
 use ganglion_gateway::Miner;
 use ganglion_gateway::audit::{self, Evidence, Fault, Finding, Kind, Query};
@@ -14,8 +15,9 @@ use ganglion_types::{Hotkey, TrackId};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
-pub(super) use self::file::FactorFile;
 use super::tracks;
+
+pub(super) use self::file::FactorFile;
 
 /// Multiplier applied to the service factor for each failed probe.
 const AFTER_FAILURE: f64 = 0.25;
@@ -142,11 +144,11 @@ pub(crate) struct Service {
 
 impl Service {
     fn records(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Record>> {
-        self.records.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.records)
     }
 
     fn state(&self) -> MutexGuard<'_, Option<Arc<State>>> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     /// Re-keys the records by the hotkeys of `state`, so that a hotkey rotation does not reset a

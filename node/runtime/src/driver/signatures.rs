@@ -4,8 +4,9 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::num::NonZero;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
+use ganglion_base::lock;
 use ganglion_consensus::certificate::verify_signatures;
 use ganglion_consensus::ledger::State;
 use ganglion_persist::committee_of;
@@ -67,7 +68,7 @@ pub(crate) fn epochs_of(response: &proto::Response) -> Option<&[proto::EpochBund
 
 impl CheckedEpochs {
     fn responses(&self) -> MutexGuard<'_, VecDeque<Checked>> {
-        self.responses.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.responses)
     }
 
     pub(crate) fn permit(&self) -> Option<OwnedSemaphorePermit> {

@@ -140,9 +140,6 @@ pub struct Sources<'a> {
 
 impl Sources<'_> {
     /// Returns the rows that have this Merkle root. An era's fetched pay is stored.
-    ///
-    /// # Errors
-    /// See [`RowsError`].
     pub fn rows(&mut self, rows: Rows, root: &[u8]) -> Result<Vec<Vec<u8>>, RowsError> {
         let stored = match rows.read(self.reader) {
             Err(StoreError::Damaged { .. }) if self.fetcher.is_some() => Vec::new(),

@@ -1,10 +1,11 @@
 //! Metrics recorded by the driver.
 
 use std::collections::BTreeSet;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use ganglion_base::lock;
 use ganglion_consensus::agreement::TimerKind;
 use ganglion_consensus::ledger::{ResultRow, State};
 use ganglion_subnet::{Certified, Disagreement, Phase, Rejection, Spoken, SyncProgress};
@@ -143,7 +144,7 @@ impl DriverMetrics {
     pub fn phase(&self, closing: Epoch, phase: Phase) {
         gauge!(CLOSING).set(float64(closing.get()));
         let now = Instant::now();
-        let mut last = self.phase.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = lock(&self.phase);
         if let Some((name, since)) = last.replace((phase.name(), now)) {
             histogram!(PHASE_SECONDS, "phase" => name).record(now.duration_since(since));
         }
@@ -171,7 +172,7 @@ impl DriverMetrics {
         gauge!(CUT_LISTS).set(float(cut.lists.len()));
         self.rows(&result.rows);
         self.state(state);
-        let mut marking = self.marking.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut marking = lock(&self.marking);
         marking.record(&result.rows, me, self.uids_max);
     }
 
@@ -252,7 +253,7 @@ impl DriverMetrics {
             gauge!(UID_STAKE, "uid" => uid.clone()).set(float64(participant.stake.get()));
             gauge!(WEIGHT_AGE, "uid" => uid).set(float64(age));
         }
-        let mut exported = self.exported.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut exported = lock(&self.exported);
         for gone in exported.difference(&now) {
             for name in [INCENTIVE, DIVIDENDS, CONSENSUS, TRUST, UID_STAKE, WEIGHT_AGE] {
                 gauge!(name, "uid" => gone.to_string()).set(0.0);

@@ -1,9 +1,10 @@
 //! What answers the requests and calls of peers beside the driver, and the permits that bound them.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use ganglion_base::lock;
 use ganglion_gateway::wire::Failure;
 use ganglion_openai::Request;
 use ganglion_types::proto::response::Response;
@@ -76,7 +77,7 @@ pub(crate) struct Permit {
 
 impl Permits {
     fn taken(&self) -> MutexGuard<'_, Vec<Slot>> {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.taken)
     }
 
     /// Returns a permit for an expensive request, or `None` if a concurrency limit is reached.

@@ -109,9 +109,6 @@ impl RefereeSettings {
     }
 
     /// Opens the chain, with the key in `data_dir` if that is given.
-    ///
-    /// # Errors
-    /// See [`SetupError`].
     pub fn open(&self, data_dir: Option<&Path>) -> Result<Box<dyn Sponsoring>, SetupError> {
         open_escrows(&self.config(data_dir), Options::CHECK)
     }

@@ -131,9 +131,6 @@ impl Diagnose for BuildError {
 /// Proves the result row of `hotkey` in `epoch` to a verifier that trusts the cut of epoch `from`.
 ///
 /// Committees that are not stored are recomputed from the nearest snapshot.
-///
-/// # Errors
-/// See [`BuildError`].
 pub fn build(
     reader: &Reader,
     manifest: &Arc<Manifest>,

@@ -50,9 +50,6 @@ pub enum ForkError {
 /// Only the proof's certificates are used, and each is verified against this node's committee for
 /// that epoch. The proof therefore needs no trusted checkpoint, and a fork is found in the first
 /// differing epoch whose committee both histories share.
-///
-/// # Errors
-/// See [`ForkError`].
 pub fn fork(
     reader: &Reader,
     manifest: &Arc<Manifest>,

@@ -6,11 +6,12 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use ganglion_api::condition::Notice;
+use ganglion_base::{lock, text};
+
 pub use ganglion_api::condition::NoticeLevel as Level;
-use ganglion_base::text;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::notices";
@@ -174,7 +175,7 @@ impl Notices {
     }
 
     fn table(&self) -> MutexGuard<'_, Table> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 

@@ -1,17 +1,17 @@
 //! Rate-limits logging per call site, so that no log message can fill the disk.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use ganglion_base::bucket::Bucket;
+use ganglion_base::lock;
 use metrics::counter;
 use tracing::callsite::Identifier;
 use tracing::{Event, Level, Metadata, Subscriber};
 use tracing_appender::non_blocking::ErrorCounter;
 use tracing_subscriber::Layer;
 use tracing_subscriber::layer::Context;
-
-use ganglion_base::bucket::Bucket;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::telemetry::limit";
@@ -66,7 +66,7 @@ impl<S: Subscriber> Layer<S> for Limit {
             return true;
         }
         let now = (self.clock)();
-        let mut sites = self.sites.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sites = lock(&self.sites);
         let site = sites
             .entry(metadata.callsite())
             .or_insert_with(|| CallSite { metadata, bucket: Bucket::new(BURST, REFILL, now) });
@@ -104,7 +104,7 @@ impl Withheld {
     }
 
     fn take(&self) -> Vec<(&'static Metadata<'static>, u64)> {
-        let mut sites = self.sites.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sites = lock(&self.sites);
         let taken = sites.values_mut().map(|site| (site.metadata, site.bucket.take_withheld()));
         taken.filter(|(_, lines)| *lines > 0).collect()
     }

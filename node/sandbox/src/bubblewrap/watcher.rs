@@ -7,7 +7,7 @@ use std::io;
 use std::os::fd::{AsRawFd as _, OwnedFd};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use ganglion_base::lock;
@@ -168,7 +168,7 @@ impl Confined for Watched {
 
 impl Watched {
     fn history(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.history)
     }
 
     fn proc(&self) -> PathBuf {
@@ -181,7 +181,7 @@ impl Watched {
     }
 
     fn paused(&self) -> MutexGuard<'_, Option<(Stopped, Instant)>> {
-        self.paused.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.paused)
     }
 
     fn tick(&self) {

@@ -6,12 +6,12 @@ use clap::{Args, Subcommand};
 use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units;
 use ganglion_gateway::keys::{self, ApiKey, KeyUsage};
 use serde::Serialize;
 
 use crate::cli::common::tables::Rows;
 use crate::cli::{Global, output};
-use crate::units;
 
 const SCHEMA: &str = "ganglion/api-key/1";
 

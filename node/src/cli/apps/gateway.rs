@@ -5,6 +5,7 @@ use comfy_table::Cell;
 use ganglion_api::gateways::Gateways;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_millionths;
 use ganglion_consensus::ledger::{GATEWAYS_MAX, GATEWAYS_RECORD};
 use ganglion_types::Operation;
 
@@ -15,7 +16,6 @@ use crate::cli::common::tables::{Rows, short_units};
 use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::{Global, output};
-use crate::units::show_millionths;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum GatewayCommand {

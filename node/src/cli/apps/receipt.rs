@@ -6,12 +6,11 @@ use clap::Subcommand;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::footprint::{self, JsonCosts};
-use ganglion_base::{files, text};
+use ganglion_base::{files, text, units};
 use ganglion_gateway::receipt::{self, ReceiptError};
 use serde::Serialize;
 
 use crate::cli::{Global, output};
-use crate::units;
 
 /// The largest output, 16 MiB of vectors, written as decimal numbers.
 const FILE_BYTES: u64 = 96 << 20;

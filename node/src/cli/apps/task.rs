@@ -5,23 +5,23 @@ use std::time::{Duration, Instant};
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
+use ganglion_api::Client;
+use ganglion_api::types::TaskFailure;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
+use ganglion_base::units::{parse_ms, show_bytes};
 use ganglion_base::{Media, MediaFiles, describe_media, json, text};
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value};
 
 use super::task_input;
-use crate::api::Client;
-use crate::api::types::TaskFailure;
 use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::tables::Rows;
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::models::{self, Pack, Sample};
-use crate::units::{parse_ms, show_bytes};
 
 /// Characters of a task or an answer that are shown without `--json`.
 const SHOWN_CHARS: usize = 400;

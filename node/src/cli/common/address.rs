@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
+use ganglion_config::keys::{KeyError, KeyFile, KeyKind};
 use ganglion_types::{Coldkey, Hotkey};
 
 use crate::cli::Global;
-use crate::keys::{KeyError, KeyFile, KeyKind};
 
 /// Resolves an address, a key name or a key file's path to a hotkey.
 pub(crate) fn hotkey(global: &Global, text: &str) -> Result<Hotkey, Failure> {

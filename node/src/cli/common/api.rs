@@ -4,13 +4,12 @@ use std::path::PathBuf;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, FromArgMatches};
-use ganglion_api::ApiToken;
+use ganglion_api::{ApiError, ApiToken, Client, reachable};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, shell_word};
 
 use super::node_choice;
-use crate::api::{ApiError, Client, reachable};
 use crate::cli::Global;
 use crate::config::{self, ConfigArgs};
 

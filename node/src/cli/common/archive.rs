@@ -9,11 +9,11 @@ use ganglion_api::ApiError;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
+use ganglion_base::units::show_bytes;
 use ganglion_sandbox::archive::{self, ArchiveError};
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 
 use super::progress::ProgressLine;
-use crate::units::show_bytes;
 
 /// Maximum number of included files, and of excluded files, listed before publishing.
 pub(crate) const LISTED_MAX: usize = 30;

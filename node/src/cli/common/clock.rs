@@ -1,11 +1,10 @@
 //! Estimates when an epoch begins or ends, from the nominal epoch length.
 
+use ganglion_api::Client;
+use ganglion_api::estimate::Period;
+use ganglion_api::types::Status;
 use ganglion_base::exit::Failure;
-
-use crate::api::Client;
-use crate::api::estimate::Period;
-use crate::api::types::Status;
-use crate::units::show_ms;
+use ganglion_base::units::show_ms;
 
 /// A subnet's current epoch and epoch length. Epochs can overrun, so estimates are lower bounds.
 #[derive(Clone, Copy, Debug)]

@@ -1,11 +1,11 @@
 //! Marks figures that come from a node which is not up to date.
 
+use ganglion_api::Client;
 use ganglion_api::states::Phase;
 use ganglion_api::types::Status;
 use ganglion_base::exit::Failure;
 use serde::Serialize;
 
-use crate::api::Client;
 use crate::cli::output;
 
 /// Whether a node's ledger is up to date. Query this before the figures, because the node may

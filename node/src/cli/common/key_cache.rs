@@ -5,8 +5,7 @@ use std::path::Path;
 use std::sync::Mutex;
 
 use ganglion_base::lock;
-
-use crate::keys::{KeyError, KeyFile, KeyKind, KeyPair, PasswordSource};
+use ganglion_config::keys::{KeyError, KeyFile, KeyKind, KeyPair, PasswordSource};
 
 thread_local! {
     static HOTKEY: RefCell<Option<KeyPair>> = const { RefCell::new(None) };
@@ -75,7 +74,7 @@ pub(crate) fn load(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::Password;
+    use ganglion_config::keys::Password;
 
     #[test]
     fn only_cached_key_loads_without_password() {

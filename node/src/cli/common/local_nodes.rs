@@ -3,12 +3,12 @@
 use std::fs::File;
 use std::path::Path;
 
+use ganglion_config::keys::KeyFile;
 use ganglion_storage::inspect;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 
 use crate::cli::Global;
 use crate::config::{self, Config, ConfigArgs, FILE_NAME, Relaunched};
-use crate::keys::KeyFile;
 use crate::manifest;
 
 /// A node in the home directory.

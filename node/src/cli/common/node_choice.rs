@@ -2,19 +2,19 @@
 
 use std::net::SocketAddr;
 
+use ganglion_api::Client;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_config::manifest;
+use ganglion_config::settings::Config;
 use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::SubnetId;
 
 use super::api::ApiArgs;
 use super::local_nodes::{self, LocalNode};
 use super::terminal;
-use crate::api::Client;
 use crate::cli::Global;
-use crate::config::Config;
-use crate::manifest;
 
 /// Lists nodes with their subnets, as in "default (wine), subnet-58b5b65f (chess)".
 fn listed(nodes: &[LocalNode]) -> String {

@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Args;
-
-use crate::keys::{PasswordSource, Prompt};
+use ganglion_config::keys::{PasswordSource, Prompt};
 
 /// Flags for the password of an existing key.
 #[derive(Clone, Debug, Default, Args)]

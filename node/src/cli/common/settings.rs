@@ -25,7 +25,7 @@ pub(crate) fn resolve(global: &Global, args: &ConfigArgs) -> Result<Config, Fail
 
 /// Loads the node's manifest. If the whole node is missing, the hint says so.
 pub(crate) fn load_manifest(config: &Config) -> Result<Manifest, Failure> {
-    crate::manifest::load(&config.manifest).map_err(|error| {
+    ganglion_config::manifest::load(&config.manifest).map_err(|error| {
         let failure = Failure::from(error);
         if config.data_dir.exists() || !config.manifest.starts_with(&config.data_dir) {
             return failure;

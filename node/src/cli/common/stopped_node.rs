@@ -4,16 +4,16 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_api::types::Status;
+use ganglion_api::{Client, reachable};
 use ganglion_base::exit::Failure;
+use ganglion_config::settings::{Config, ConfigArgs};
 use ganglion_storage::{OpenError, Recovered, Store};
 use ganglion_types::Manifest;
 
 use super::meter::Meter;
 use super::settings;
-use crate::api::types::Status;
-use crate::api::{Client, reachable};
 use crate::cli::Global;
-use crate::config::{Config, ConfigArgs};
 
 /// Flags that select a node's data directory.
 #[derive(Clone, Debug, Args)]

@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
+use ganglion_api::Client;
 use ganglion_api::types::Status;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
+use ganglion_base::units::show_bytes;
 use ganglion_wallet::tracker::PAUSE;
 
 use super::progress::ProgressLine;
-use crate::api::Client;
-use crate::units::show_bytes;
 
 /// How long a command waits for a node that makes no progress.
 const STALL_MAX: Duration = Duration::from_secs(30);

@@ -1,9 +1,8 @@
 //! Formats tables, amounts and hashes.
 
 use comfy_table::{Attribute, Cell, CellAlignment, ContentArrangement, Table, presets};
+use ganglion_api::types::Amount;
 use ganglion_types::Rao;
-
-use crate::api::types::Amount;
 
 /// A borderless text table with right-aligned numbers. Colours appear only on terminals.
 #[derive(Debug)]

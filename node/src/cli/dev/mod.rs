@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_api::Client;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
@@ -22,7 +23,6 @@ use super::steps::project::rival::{Leaders, RivalArgs};
 use super::steps::project::stopping::until_stopped;
 use super::steps::project::tested::{self, Tested};
 use super::steps::project::{own_subnet, public};
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::{Global, output};

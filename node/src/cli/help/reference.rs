@@ -5,10 +5,10 @@ use std::fmt::Write as _;
 
 use clap::{Command, ValueEnum};
 use ganglion_base::exit::Failure;
+use ganglion_config::settings::SETTINGS;
 use serde::Serialize;
 
 use crate::cli::{Global, output};
-use crate::config::SETTINGS;
 
 /// Columns of every help text in the page.
 const WIDTH: usize = 100;

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_api::types::AnchorFound;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files;
@@ -13,7 +14,6 @@ use ganglion_types::{Canonical as _, MerkleProof, SubnetId};
 use serde::Serialize;
 
 use super::anchor_chain::{ChainArgs, block_on};
-use crate::api::types::AnchorFound;
 
 /// Size limit of the anchor file; ample for a thousand anchors with their Merkle paths.
 const FILE_BYTES_MAX: u64 = 4 << 20;

@@ -4,26 +4,25 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::competition::{
+    ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_percent,
+};
 use ganglion_api::estimate::Period;
 use ganglion_api::states::{EntryStatus, ExitCause};
 use ganglion_api::{TracksReport, show_capped_lead, show_progress};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_base::units::show_millionths;
+use ganglion_base::units::{show_bytes, show_millionths};
 use ganglion_types::extensions::Rules;
 
 use super::payout::NOT_COUNTED;
 use super::scoreboard;
-use crate::api::competition::{
-    ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_percent,
-};
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, short_hash, short_units, units, wrapped};
 use crate::cli::steps::prizes;
 use crate::cli::{Global, output};
-use crate::units::show_bytes;
 
 /// Maximum rows per table without `--long`.
 const ROWS_SHOWN: usize = 10;

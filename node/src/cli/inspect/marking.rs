@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use comfy_table::{Cell, Color};
+use ganglion_api::show_fraction;
 use ganglion_api::states::MarkingState;
+use ganglion_api::types::{MarkingMeasure, MarkingReport};
 
-use crate::api::show_fraction;
-use crate::api::types::{MarkingMeasure, MarkingReport};
 use crate::cli::common::tables::{Rows, wrapped};
 
 /// Validators with their uids.

@@ -3,10 +3,10 @@
 use clap::Args;
 use comfy_table::{Cell, Color};
 use ganglion_api::states::NodeRole;
+use ganglion_api::types::{Metagraph, MetagraphRow};
 use ganglion_base::exit::Failure;
 
 use super::{marking, payout};
-use crate::api::types::{Metagraph, MetagraphRow};
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, share, short_hash, short_units};

@@ -1,9 +1,9 @@
 //! Shows tracks, leaders, challengers and burned pay in `metagraph`, `epoch show` and `verify`.
 
 use comfy_table::{Cell, Color};
+use ganglion_api::competition::{PayoutOutcome, Standings};
 use ganglion_api::{TrackOutcome, describe_challenger};
 
-use crate::api::competition::{PayoutOutcome, Standings};
 use crate::cli::common::tables::units;
 
 /// Returns labelled lines for burned pay, and for each track with its leader and challenger.

@@ -2,9 +2,9 @@
 
 use clap::Args;
 use comfy_table::{Cell, Color};
+use ganglion_api::types::Peer;
 use ganglion_base::exit::Failure;
 
-use crate::api::types::Peer;
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::tables::Rows;
 use crate::cli::{Global, output};

@@ -7,13 +7,13 @@ use std::num::NonZeroU64;
 use clap::Subcommand;
 use comfy_table::Cell;
 use ganglion_api::Seen;
+use ganglion_api::types::{Amount, RegistryPoint, RegistryView};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::address::can_sign;
 use ganglion_types::{ExternalRegistry, Hotkey, ListedMember, PermitStatus};
 use serde::Serialize;
 
-use crate::api::types::{Amount, RegistryPoint, RegistryView};
 use crate::cli::common::api::{ApiArgs, hotkey, short};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::Rows;

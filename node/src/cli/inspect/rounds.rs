@@ -5,13 +5,13 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::Client;
-use ganglion_api::submissions::SubmissionReports;
-use ganglion_base::exit::Failure;
-
-use crate::api::rounds::{
+use ganglion_api::rounds::{
     LatestScores, MinerReasons, RoundReport, RoundScore, Rounds, ScoreReason, ValidatorRound,
     ValidatorScore,
 };
+use ganglion_api::submissions::SubmissionReports;
+use ganglion_base::exit::Failure;
+
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::Rows;

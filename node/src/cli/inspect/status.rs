@@ -5,25 +5,24 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::competition::show_percent;
 use ganglion_api::condition::{NoticeLevel, Scoring};
+use ganglion_api::rounds::Rounds;
 use ganglion_api::states::{Phase, WorkerStatus};
-use ganglion_api::{IntendedRole, OwnOutcomes, OwnTrack};
+use ganglion_api::types::{Amount, JoinStatus, Ready, Status, SyncStatus};
+use ganglion_api::{Client, IntendedRole, OwnOutcomes, OwnTrack};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::{self, counted};
+use ganglion_base::units::{now_ms, show_ms, show_time};
 use ganglion_runtime::status::condition::missing_text;
 use ganglion_runtime::status::connectivity::{reached_text, unreachable_text};
 use serde::Serialize;
 
-use crate::api::Client;
-use crate::api::rounds::Rounds;
-use crate::api::types::{Amount, JoinStatus, Ready, Status, SyncStatus};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::{short_hash, short_units};
 use crate::cli::steps::entering::status::status_text;
 use crate::cli::steps::prizes::lines;
 use crate::cli::{Global, output};
-use crate::units::{now_ms, show_ms, show_time};
 
 /// Show the status of a node and its subnet.
 #[derive(Debug, Args)]

@@ -2,11 +2,11 @@
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::types::{EpochDetail, WeightsRow};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use serde::Serialize;
 
-use crate::api::types::{EpochDetail, WeightsRow};
 use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, share};

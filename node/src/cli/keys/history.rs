@@ -8,6 +8,8 @@ use ganglion_admin::stopped::hotkey;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files;
+use ganglion_config::keys::{KeyFile, KeyKind};
+use ganglion_config::settings::Config;
 use ganglion_persist::{mark_if_new, moved_values, set_unproven, waits_for_peer};
 use ganglion_storage::{
     AdoptError, LOCAL_LOG, SigningHistory, Watermark, export_log, inspect, write_local,
@@ -19,8 +21,6 @@ use serde::Serialize;
 
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::{Global, output};
-use crate::config::Config;
-use crate::keys::{KeyFile, KeyKind};
 use crate::node::NodeError;
 
 /// Export, import, reinstate or overrule a hotkey's slashing-protection data.
@@ -146,7 +146,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let given = file.watermark(manifest.subnet_id(), hotkey(&config)?)?;
     let local = file.local()?;
     let mut history = open(&config, manifest.subnet_id())?;
-    mark_if_new(&config.data_dir, manifest.subnet_id(), crate::units::now_ms())
+    mark_if_new(&config.data_dir, manifest.subnet_id(), ganglion_base::units::now_ms())
         .map_err(NodeError::from)?;
     history.adopt(&given, &local).map_err(|error| import_error(error, &args.node))?;
     let now = history.watermark().unwrap_or(given);

@@ -12,6 +12,9 @@ use clap::{Args, Subcommand, ValueEnum};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::{files, text};
+use ganglion_config::keys::{
+    KeyError, KeyFile, KeyKind, KeyPair, Password, Phrase, SecretUri, WordCount, peer_id,
+};
 use ganglion_types::Hotkey;
 use serde::Serialize;
 
@@ -19,9 +22,6 @@ use self::history::HistoryCommand;
 use super::common::address;
 use super::common::password::PasswordArgs;
 use super::{Global, output};
-use crate::keys::{
-    KeyError, KeyFile, KeyKind, KeyPair, Password, Phrase, SecretUri, WordCount, peer_id,
-};
 
 /// Shown whenever a key is created or imported.
 const SCHEME_NOTE: &str = "This is an ed25519 key. Bittensor wallets use sr25519 by default, so the same phrase or\n\

@@ -1,17 +1,17 @@
 //! `ganglion keys history resume`: lets a validator sign in an epoch whose record it has lost.
 
 use clap::Args;
+use ganglion_api::types::Status;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::settings::Config;
 use ganglion_storage::{SigningStatus, inspect, write_local};
 use ganglion_subnet::participant::resume_mark;
 use ganglion_types::{Epoch, Hotkey, SubnetId};
 use serde::Serialize;
 
-use crate::api::types::Status;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::{Global, output};
-use crate::config::Config;
 use crate::node::NodeError;
 
 /// Let a waiting validator sign in the open epoch, at the risk of being slashed

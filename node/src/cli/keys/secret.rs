@@ -6,9 +6,9 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, FileError};
 use ganglion_base::text;
+use ganglion_config::keys::{KeyError, SecretUri, read_secret};
 
 use crate::cli::output;
-use crate::keys::{KeyError, SecretUri, read_secret};
 
 const BITTENSOR_HINT: &str = "Create a key with `ganglion keys new`, and let it act for the wallet's \
     hotkey with `ganglion link --wallet NAME`. Bittensor wallets use sr25519 by default and Ganglion \

@@ -5,14 +5,14 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock_settings;
+use ganglion_config::keys::{KeyFile, KeyKind, PasswordSource};
+use ganglion_config::settings::{ConfigArgs, FILE_NAME, MANIFEST_NAME};
 use serde::Serialize;
 
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::common::{address, settings};
 use crate::cli::steps::running::{service_keys, store};
 use crate::cli::{Global, output};
-use crate::config::{ConfigArgs, FILE_NAME, MANIFEST_NAME};
-use crate::keys::{KeyFile, KeyKind, PasswordSource};
 
 /// Make a node use another hotkey from its next start, as after `ganglion rotate`
 #[derive(Debug, Args)]
@@ -64,7 +64,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
     // The stored settings always name the data directory's copy of the manifest.
     let copy = config.data_dir.join(MANIFEST_NAME);
     if !copy.exists() {
-        let text = files::read_text(&config.manifest, crate::manifest::BYTES_MAX)?;
+        let text = files::read_text(&config.manifest, ganglion_config::manifest::BYTES_MAX)?;
         files::write_atomic(&copy, text.as_bytes(), Access::Shared, false)?;
     }
     store::store_settings(global, &settings)?;

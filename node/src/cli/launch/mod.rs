@@ -7,7 +7,10 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
+use ganglion_base::units;
 use ganglion_config::invitation::{Invitation, PeerAddress, Scope};
+use ganglion_config::manifest;
+use ganglion_config::settings::Source;
 use ganglion_p2p::has_ipv6;
 use ganglion_package::{Host, Packed, check_data};
 use ganglion_play::TestSet;
@@ -27,8 +30,7 @@ use super::steps::project::tested::{self, Tested};
 use super::steps::subnet::heats;
 use super::steps::subnet::model::Model;
 use super::{Global, output};
-use crate::config::Source;
-use crate::{manifest, models, units};
+use crate::models;
 
 /// Launch a tested project as a public subnet.
 #[derive(Debug, Args)]
@@ -296,7 +298,7 @@ fn endpoint(
         Err(_) => format!("{text}:{port}"),
     };
     // Any key will do to check the form.
-    address_of(&text, &crate::keys::KeyPair::from_seed(&[1; 32]).hotkey()).map(|_| text)
+    address_of(&text, &ganglion_config::keys::KeyPair::from_seed(&[1; 32]).hotkey()).map(|_| text)
 }
 
 fn address_of(endpoint: &str, hotkey: &Hotkey) -> Result<PeerAddress, Failure> {

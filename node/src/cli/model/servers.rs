@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use ganglion_base::text;
+use ganglion_base::units::show_millionths;
 use ganglion_packs::calibrate::Params;
 
 use crate::cli::steps::subnet::model::Model;
-use crate::units::show_millionths;
 
 /// Concurrent requests of the model server. The node reserves a quarter of them for rounds.
 pub(super) const SLOTS: u64 = 4;

@@ -292,7 +292,7 @@ struct Deployed {
 fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
     use ganglion_runtime::anchors::chains;
 
-    use crate::config::AnchorBackend;
+    use ganglion_config::settings::AnchorBackend;
     let config = crate::config::EvmConfig {
         rpc: args.rpc.clone(),
         chain_id: args.chain_id,

@@ -9,11 +9,11 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::Access;
 use ganglion_base::text;
+use ganglion_base::units::show_bytes;
 
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::{Global, output};
-use crate::units::show_bytes;
 
 /// Back up a running or stopped node to one file
 #[derive(Debug, Args)]

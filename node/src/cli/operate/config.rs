@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use clap::Subcommand;
 use ganglion_base::exit::Failure;
+use ganglion_config::settings::{Config, ConfigArgs, SETTINGS, Shown, Source};
 use serde::Serialize;
 
 use crate::cli::common::settings::resolve;
 use crate::cli::{Global, output};
-use crate::config::{Config, ConfigArgs, SETTINGS, Shown, Source};
 
 /// Inspect a node's configuration.
 #[derive(Debug, Subcommand)]

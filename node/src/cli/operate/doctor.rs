@@ -7,11 +7,11 @@ use ganglion_admin::owner;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::counted;
+use ganglion_config::settings::ConfigArgs;
 use serde::Serialize;
 
 use crate::cli::common::local_nodes::shared_hotkey_warning;
 use crate::cli::{Global, output};
-use crate::config::ConfigArgs;
 use crate::doctor::{self, Finding, Level, Report};
 
 /// Diagnose node problems and suggest fixes.

@@ -8,6 +8,7 @@ use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock_settings;
 use ganglion_config::intended_role;
+use ganglion_config::keys::{KeyError, KeyFile, KeyKind};
 use ganglion_config::settings::write_settings;
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
@@ -19,7 +20,6 @@ use crate::cli::steps::signing::role::RoleFlag;
 use crate::cli::{Global, output};
 use crate::config::{self, Config, ConfigArgs, FILE_NAME, MANIFEST_NAME};
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
-use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
 use crate::{manifest, units};
 

@@ -12,6 +12,8 @@ use ganglion_admin::backup::{Restore, Unpacked};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
+use ganglion_base::units::show_bytes;
+use ganglion_config::settings::{ConfigArgs, FILE_NAME};
 use ganglion_p2p as p2p;
 use ganglion_subnet::Doubt;
 use ganglion_types::{Hotkey, SubnetId};
@@ -25,9 +27,7 @@ use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::common::{settings, terminal};
 use crate::cli::steps::running::store;
 use crate::cli::{Global, output};
-use crate::config::{ConfigArgs, FILE_NAME};
 use crate::node::NodeError;
-use crate::units::show_bytes;
 
 /// How many saved addresses become bootnodes if none answers. Each causes a notice while it is down.
 const AWAITED_PEERS_MAX: usize = 4;

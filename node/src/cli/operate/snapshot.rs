@@ -8,6 +8,8 @@ use comfy_table::Cell;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
+use ganglion_config::manifest;
+use ganglion_config::settings::ConfigArgs;
 use ganglion_persist::snapshots::{BadSnapshot, Checkpoint, Loaded, commit_of, import_bytes, load};
 use ganglion_persist::{creation_time, restart};
 use ganglion_storage::history::snapshots as file;
@@ -17,8 +19,6 @@ use serde::Serialize;
 
 use crate::cli::common::tables::{Rows, short_hash};
 use crate::cli::{Global, output};
-use crate::config::ConfigArgs;
-use crate::manifest;
 use crate::node::NodeError;
 
 /// Manage state snapshots.
@@ -208,7 +208,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
         ));
     }
     // The first start can no longer tell that the directory is new.
-    creation_time(&mut store, &found, crate::units::now_ms()).map_err(NodeError::from)?;
+    creation_time(&mut store, &found, ganglion_base::units::now_ms()).map_err(NodeError::from)?;
     let number = loaded.cut.epoch.get();
     store.reader().snapshots().write(number, &parts).map_err(NodeError::from)?;
     store.commit_snapshot(commit_of(&loaded)).map_err(NodeError::from)?;

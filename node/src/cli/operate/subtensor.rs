@@ -8,22 +8,22 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::own_weights::OwnWeights;
+use ganglion_api::{ApiError, Client};
 use ganglion_base::diagnostics::{Code, SUBTENSOR_WARNING_PREFIX};
 use ganglion_base::exit::Failure;
 use ganglion_base::files;
+use ganglion_config::keys::KeyKind;
 use ganglion_subtensor::{Aliases, Endpoint, Node, Options, serve};
 use ganglion_types::{Hotkey, Operation, SubnetId};
 use serde::Serialize;
 use serde_json::Value;
 use tokio::net::TcpListener;
 
-use crate::api::{ApiError, Client};
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::password::PasswordArgs;
 use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::{Global, output, signals};
-use crate::keys::KeyKind;
 
 const ALIASES_BYTES_MAX: u64 = 2 << 20;
 const GRACE: Duration = Duration::from_secs(2);

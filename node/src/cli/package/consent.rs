@@ -4,12 +4,12 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_api::package::SubnetPackages;
+use ganglion_api::{Client, reachable};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::package::{self, Consent, Consents};
 use ganglion_types::Digest;
 
-use crate::api::{Client, reachable};
 use crate::cli::{Global, output};
 
 /// Let a node install and run a package.

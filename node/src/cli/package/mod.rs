@@ -7,11 +7,11 @@ pub(crate) mod pack;
 pub(super) mod show;
 
 use clap::Subcommand;
+use ganglion_api::Client;
 use ganglion_api::package::SubnetPackages;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 
-use crate::api::Client;
 use crate::cli::Global;
 
 #[derive(Debug, Subcommand)]

@@ -1,7 +1,7 @@
 //! `ganglion prize accept`: lets a node's referee spend gas on one prize.
 
 use clap::Args;
-use ganglion_api::StatementQuery;
+use ganglion_api::{Client, StatementQuery};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::lock_settings;
@@ -10,7 +10,6 @@ use ganglion_runtime::prizes::{Accepted, Doubt, RefereeSettings, doubts, gas_bud
 use serde::Serialize;
 
 use super::{Agreement, Own, Prize, chain_failure, describe, setup_failure};
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::steps::prizes::lines::columns;
 use crate::cli::steps::prizes::payee::prizes;

@@ -4,6 +4,7 @@ use clap::Args;
 use ganglion_api::PrizesReport;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::{now_ms, parse_ms, parse_time};
 use ganglion_chain::prize::{
     Account, COIN_DECIMALS, SLICES_MAX, Sponsoring, Terms, parse_tokens, show_tokens,
 };
@@ -17,7 +18,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::steps::prizes::lines::columns;
 use crate::cli::steps::prizes::payee::prizes;
 use crate::cli::{Global, output};
-use crate::units::{now_ms, parse_ms, parse_time};
 
 const HOUR: u64 = 60 * 60;
 const DAY: u64 = 24 * HOUR;

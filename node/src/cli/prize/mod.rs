@@ -16,6 +16,7 @@ use clap::{Args, Subcommand};
 use ganglion_api::{PrizeFit, PrizeRow, PrizesReport};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_time;
 use ganglion_chain::AnchorError;
 use ganglion_chain::prize::{
     Account, Head, Holdings, Sponsoring, Terms, fee_cap_text, show_tokens,
@@ -26,7 +27,6 @@ use ganglion_runtime::prizes::{
 
 use crate::cli::common::api::ApiArgs;
 use crate::cli::{Global, output};
-use crate::units::show_time;
 
 const RISKS: &str = "\
 The contract has not been audited, and has never run on a live chain. A dishonest quorum can take

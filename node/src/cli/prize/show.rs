@@ -1,10 +1,11 @@
 //! `ganglion prize show` and `stop`, which only read.
 
 use clap::Args;
-use ganglion_api::{PrizePay, PrizeRow};
+use ganglion_api::{Client, PrizePay, PrizeRow};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
+use ganglion_base::units::show_time;
 use ganglion_chain::prize::{Account, Call, Sponsoring};
 use ganglion_runtime::prizes::{
     Offer, RefereeSettings, Token, can_stop, doubts, offer_text, show_span,
@@ -14,14 +15,12 @@ use serde::Serialize;
 
 use super::json::{PrizeJson, Received};
 use super::{Prize, chain_failure, data_dir, describe, setup_failure};
-use crate::api::Client;
 use crate::cli::common::address;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::steps::prizes::lines::{self, columns, own_coldkey};
 use crate::cli::steps::prizes::pay::Pay;
 use crate::cli::steps::prizes::payee::{known_notes, prizes};
 use crate::cli::{Global, output};
-use crate::units::show_time;
 
 /// The flags that select a chain to read.
 #[derive(Debug, Args)]

@@ -1,12 +1,11 @@
 //! What `ganglion prize create` tells a sponsor beyond the doubts that referees and miners see too.
 
 use ganglion_api::PrizeFit;
+use ganglion_base::units::show_time;
 use ganglion_chain::prize::{Terms, show_tokens};
 use ganglion_runtime::prizes::{
     Doubt, can_stop, long_heats_text, round_tokens, short_grace_text, show_span, unfit_text,
 };
-
-use crate::units::show_time;
 
 /// The stop delay that is suggested to the sponsor of a competition, in seconds.
 const WEEK: u64 = 7 * 24 * 60 * 60;

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_time;
 use ganglion_chain::prize::{Account, COIN_DECIMALS, Call, Sponsoring, show_tokens};
 use ganglion_chain::{AnchorError, Prepared};
 use ganglion_runtime::prizes::RefereeSettings;
@@ -16,7 +17,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::common::terminal::confirm;
 use crate::cli::steps::prizes::lines::columns;
 use crate::cli::{Global, output};
-use crate::units::show_time;
 
 /// How long the command waits for the transfer to be in a block.
 const PATIENCE: Duration = Duration::from_secs(10 * 60);

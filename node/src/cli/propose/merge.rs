@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, FileError};
+use ganglion_config::manifest::params::render_value;
 use ganglion_types::ParamValue::{self, Table};
 use ganglion_types::package::PARAM;
 use ganglion_types::{TaskParams, Track, Tracks};
 use serde::{Deserialize, Serialize};
 
 use crate::cli::steps::subnet::tracks;
-use crate::manifest::params::render_value;
 
 const FILE: &str = "proposed.json";
 const FILE_BYTES_MAX: u64 = 16 << 20;
@@ -179,7 +179,7 @@ fn text_of(value: Option<&ParamValue>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::manifest::params::{parse, render};
+    use ganglion_config::manifest::params::{parse, render};
 
     /// Proposes from a project of a subnet that was launched with `a = 1` and `t.b = 1`.
     fn propose(dir: &Path, own: &str, current: &str) -> String {

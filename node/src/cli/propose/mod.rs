@@ -7,8 +7,11 @@ mod times;
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_api::types::RevisionRow;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::{Exit, Failure};
+use ganglion_base::units::{show_millionths, show_ms};
+use ganglion_config::manifest::params::Assignment;
 use ganglion_config::package::{self, Consent};
 use ganglion_config::parameters;
 use ganglion_config::settings::HostArgs;
@@ -33,9 +36,6 @@ use super::steps::voting::sending;
 use super::steps::voting::task_params::{self, params_change};
 use super::steps::voting::voter::{Voter, VoterArgs};
 use super::{Global, output};
-use crate::api::types::RevisionRow;
-use crate::manifest::params::Assignment;
-use crate::units::{show_millionths, show_ms};
 
 const TEST_SIZE: &Declaration = Declaration::known("competition.test_size");
 
@@ -319,7 +319,7 @@ fn launched(project: &Project, node: &Joined) -> Result<Manifest, Failure> {
         return Err(Failure::input(Code::UPGRADE_CONFLICT, message)
             .with_hint("Select this project's node with --node."));
     }
-    Ok(own.launched.map_or_else(|| crate::manifest::load(&node.config.manifest), Ok)?)
+    Ok(own.launched.map_or_else(|| ganglion_config::manifest::load(&node.config.manifest), Ok)?)
 }
 
 /// Returns the params of the last revision that is decided and will precede this proposal.

@@ -1,12 +1,12 @@
 //! Proposes a project's `answer_time` and `scoring_time`, and keeps the subnet's periods as long as they are.
 
+use ganglion_base::units::show_ms;
 use ganglion_config::manifest::round::RoundTimes;
 use ganglion_types::parameters::Declaration;
 use ganglion_types::{Change, Manifest, Parameters, TaskSpec, Timing};
 
 use super::merge::{Merge, Versions};
 use crate::safety::periods::PERIODS;
-use crate::units::show_ms;
 
 /// The parameters that make up a [`Timing`].
 const TIMING: std::ops::RangeInclusive<u32> =

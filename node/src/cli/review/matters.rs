@@ -3,10 +3,11 @@
 use std::fmt::Write as _;
 use std::mem::take;
 
+use ganglion_api::Client;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::seats::{SeatRow, Seats};
 use ganglion_api::states::Confinement;
-use ganglion_api::types::{Revisions, Status};
+use ganglion_api::types::{RevisionRow, Revisions, Status};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
@@ -15,8 +16,6 @@ use ganglion_types::{Digest, Hotkey, Manifest, TaskParams, Tracks};
 use serde::Serialize;
 
 use super::unknown;
-use crate::api::Client;
-use crate::api::types::RevisionRow;
 use crate::cli::common::api::short;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::output;

@@ -5,6 +5,7 @@ mod matters;
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_api::Client;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
@@ -24,7 +25,6 @@ use super::steps::voting::revisions::last_upgrade;
 use super::steps::voting::voter::{Voter, VoterArgs};
 use super::steps::voting::{admission, sending, upgrade};
 use super::{Global, output};
-use crate::api::Client;
 
 /// The lines of a diff that are shown unasked.
 const DIFF_LINES: usize = 60;

@@ -4,13 +4,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_api::Client;
 use ganglion_api::competition::Leaderboard;
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_base::units::{parse_ms, show_bytes};
 use serde::Serialize;
 
-use crate::api::Client;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::exists;
@@ -19,7 +20,6 @@ use crate::cli::steps::entering::terms::terms;
 use crate::cli::steps::project::tested::mark_if_project;
 use crate::cli::steps::subnet::tracks::in_force;
 use crate::cli::{Global, output};
-use crate::units::{parse_ms, show_bytes};
 
 /// Download a submission, by default the leader's, and verify it against the ledger.
 #[derive(Debug, Args)]

@@ -1,10 +1,10 @@
 //! `ganglion submission status`: what the ledger and each validator say of a submission.
 
 use clap::Args;
+use ganglion_api::Client;
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::exit::Failure;
 
-use crate::api::Client;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use ganglion_api::TrackRule;
 use ganglion_api::competition::{CompetitionRule, PayoutRule};
 use ganglion_api::types::Amount;
+use ganglion_config::manifest::{Committee, timetable};
 use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases};
 use serde::Serialize;
 
@@ -16,7 +17,6 @@ use super::show;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::steps::subnet::succession::SuccessionJson;
 use crate::cli::steps::subnet::{fields, lifecycle, marking, periods, safety, task, win_time};
-use crate::manifest::{Committee, timetable};
 
 #[derive(Serialize)]
 pub(super) struct ManifestJson<'a> {

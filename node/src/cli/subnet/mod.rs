@@ -13,6 +13,8 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, ValueEnum};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::{KeyFile, KeyKind};
+use ganglion_config::manifest::{self, Genesis};
 use ganglion_types::{GenesisParticipant, Hotkey, Rao, Role};
 use serde::Serialize;
 
@@ -23,8 +25,6 @@ use super::common::names::checked_name;
 use super::common::password::PasswordArgs;
 use super::steps::subnet::drafting;
 use super::{Global, output};
-use crate::keys::{KeyFile, KeyKind};
-use crate::manifest::{self, Genesis};
 
 /// Write and check manifests; show and revise a running subnet's parameters.
 #[derive(Debug, Subcommand)]

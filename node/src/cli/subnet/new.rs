@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::Access;
-use ganglion_config::manifest::parse_participants;
+use ganglion_config::manifest::{self, Genesis, ManifestError, parse_participants};
 use ganglion_testnet::spec::{Flags, Spec};
 use ganglion_types::{GenesisTracks, Manifest};
 use serde::Serialize;
@@ -15,7 +15,6 @@ use crate::cli::steps::subnet::drafting::{NewArgs, build};
 use crate::cli::steps::subnet::{genesis_keys, safety, tracks};
 use crate::cli::steps::voting::task_params;
 use crate::cli::{Global, output};
-use crate::manifest::{self, Genesis, ManifestError};
 
 pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
     let load = |file: &Path| -> Result<Tested, Failure> {

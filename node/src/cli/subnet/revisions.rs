@@ -5,19 +5,18 @@ use std::fmt::Write as _;
 use clap::Args;
 use comfy_table::Cell;
 use ganglion_api::TrackRule;
-use ganglion_api::types::{InForce, Revisions};
+use ganglion_api::types::{InForce, RevisionRow, Revisions};
 use ganglion_base::exit::Failure;
 
-use crate::api::types::RevisionRow;
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, units};
 use crate::cli::steps::subnet::fields::with_duration;
 use crate::cli::steps::subnet::tracks;
-use crate::cli::steps::voting::revisions::{changes, support};
+use crate::cli::steps::voting::revisions::{self, changes, support};
+use crate::cli::steps::voting::task_params;
 use crate::cli::steps::voting::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
-use crate::cli::steps::voting::{revisions, task_params};
 use crate::cli::{Global, output};
 
 /// Show a running subnet's parameters.
@@ -48,7 +47,7 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
     }
     let report = client.parameters()?;
     let mut rows = Rows::new(&["NAME", ">VALUE", "UNIT", "CHANGED BY", ">AT GENESIS"]);
-    let shown = |row: &&crate::api::types::ParameterRow| !args.changed || row.text != row.genesis;
+    let shown = |row: &&ganglion_api::types::ParameterRow| !args.changed || row.text != row.genesis;
     for row in report.parameters.iter().filter(shown) {
         let genesis = if row.text == row.genesis { "" } else { &row.genesis };
         let unit = with_duration(&row.unit, report.duration_ms(row.number));

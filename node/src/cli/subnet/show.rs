@@ -4,7 +4,8 @@ use std::fmt::Write as _;
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_config::manifest::table_values;
+use ganglion_base::units;
+use ganglion_config::manifest::{Committee, table_values, timetable};
 use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 
 use super::ShowArgs;
@@ -16,8 +17,6 @@ use crate::cli::steps::subnet::{
     fields, lifecycle, marking, payout, periods, safety, serving, succession, task, tracks,
 };
 use crate::cli::{Global, output};
-use crate::manifest::{Committee, timetable};
-use crate::units;
 
 pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let own =

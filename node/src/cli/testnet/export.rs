@@ -6,13 +6,13 @@ use clap::{ArgGroup, Args};
 use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
+use ganglion_base::units;
 use ganglion_testnet::spec::{Flags, Spec, image_name};
 use ganglion_testnet::{Export, Exported, Target, deployment};
 use serde::Serialize;
 
 use crate::cli::common::archive::LISTED_MAX;
 use crate::cli::{Global, output};
-use crate::units;
 
 #[derive(Debug, Args)]
 #[command(group(ArgGroup::new("target").required(true)))]

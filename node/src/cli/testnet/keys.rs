@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_base::exit::Failure;
+use ganglion_base::units;
 use ganglion_testnet::deployment::{self, DeploymentBundle};
 use ganglion_testnet::spec::{self, Flags, Role, Spec};
 use serde::Serialize;
 
 use crate::cli::{Global, output};
-use crate::units;
 
 #[derive(Debug, Args)]
 pub(crate) struct KeysArgs {

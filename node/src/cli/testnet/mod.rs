@@ -12,6 +12,7 @@ use std::time::Duration;
 use clap::{Args, Subcommand};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units;
 use ganglion_config::paths;
 use ganglion_config::settings::HostArgs;
 use ganglion_testnet::control::{self, ControlError, Order};
@@ -28,7 +29,6 @@ use serde_json::Value;
 use tokio::time::{Instant, sleep};
 
 use crate::cli::{Global, output, signals};
-use crate::units;
 
 /// How long `testnet down` waits for shutdown. Nodes that do not stop are killed after 5 s.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(60);

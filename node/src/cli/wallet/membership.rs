@@ -3,6 +3,7 @@
 use clap::Args;
 use ganglion_api::states::NodeRole;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::{KeyKind, KeyPair};
 use ganglion_types::{Operation, Role};
 
 use crate::cli::Global;
@@ -12,7 +13,6 @@ use crate::cli::steps::signing::lead_warning::LeadArgs;
 use crate::cli::steps::signing::role::{self, RoleFlag, SeedArgs};
 use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::steps::signing::summary::{Detail, Summary};
-use crate::keys::{KeyKind, KeyPair};
 
 /// Change a hotkey's role, or give a validator a new task-seed chain.
 #[derive(Debug, Args)]

@@ -3,6 +3,7 @@
 use clap::Args;
 use ganglion_api::OutcomeKind;
 use ganglion_api::states::OpState;
+use ganglion_api::types::{OpStatus, Status};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
@@ -13,7 +14,6 @@ use ganglion_wallet::signed::Signed;
 use ganglion_wallet::tracker::{Resolution, Tracker, executed, is_unexecuted};
 use serde::Serialize;
 
-use crate::api::types::{OpStatus, Status};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
 use crate::cli::steps::signing::describe::operation_text;

@@ -2,13 +2,13 @@
 
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
+use ganglion_api::Client;
 use ganglion_api::submissions::{RecordRow, Records};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::extensions::RECORD_VALUE_BYTES;
 use serde::Serialize;
 
-use crate::api::Client;
 use crate::cli::common::address::participant;
 use crate::cli::common::api::{ApiArgs, short};
 use crate::cli::common::freshness::Freshness;

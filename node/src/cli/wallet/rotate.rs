@@ -45,7 +45,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
     let to = consenter.hotkey;
     let draft = Operation::RotateHotkey { from, to, consent: consent::PLACEHOLDER };
     let subnet = sender.subnet;
-    let seal = |signer: &crate::keys::KeyPair, _| {
+    let seal = |signer: &ganglion_config::keys::KeyPair, _| {
         let pair = consenter.unlock()?;
         let consent = consent::signature(&subnet, &signer.coldkey(), &pair);
         Ok(Operation::RotateHotkey { from, to, consent })

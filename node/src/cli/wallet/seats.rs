@@ -1,11 +1,11 @@
 //! `ganglion admit` and `restake`: votes on a validator's seat, and what becomes of its rewards.
 
 use clap::{Args, ValueEnum};
+use ganglion_api::Client;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Hotkey, Operation};
 
-use crate::api::Client;
 use crate::cli::common::address::own_hotkey;
 use crate::cli::common::api::hotkey;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};

@@ -2,14 +2,14 @@
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::account_history::Earnings;
 use ganglion_api::seats::Seats;
 use ganglion_api::states::NodeRole;
-use ganglion_api::types::Amount;
+use ganglion_api::types::{Account, Amount};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_ms;
 
-use crate::api::account_history::Earnings;
-use crate::api::types::Account;
 use crate::cli::common::address::coldkey_or_default;
 use crate::cli::common::api::{ApiArgs, coldkey, short, with_hint};
 use crate::cli::common::clock::EpochClock;
@@ -21,7 +21,6 @@ use crate::cli::steps::signing::receiver::hotkey_role;
 use crate::cli::steps::subnet::external::units_note;
 use crate::cli::steps::voting::admission;
 use crate::cli::{Global, output};
-use crate::units::show_ms;
 
 /// Show a coldkey's balance, stake and pending amounts.
 #[derive(Debug, Args)]

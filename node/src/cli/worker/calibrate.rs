@@ -5,16 +5,16 @@ use std::path::PathBuf;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::params_json;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::manifest::params::Assignment;
 use ganglion_openai::SET_MODEL_ADVICE;
 use serde_json::Value;
 
-use crate::api::params_json;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::tables::Rows;
 use crate::cli::{Global, output};
-use crate::manifest::params::Assignment;
 use crate::models::ServerOptions;
 use crate::models::calibrate::{self, Params, Plan, Report, Row};
 

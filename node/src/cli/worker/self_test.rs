@@ -2,12 +2,12 @@
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::settings::Config;
 use ganglion_runtime::rounds::workers::server_options;
 use serde::Serialize;
 
 use crate::cli::steps::joining::self_test::{Rules, SelfTestArgs, examine, first_failure, render};
 use crate::cli::{Global, output};
-use crate::config::Config;
 use crate::models::ServerOptions;
 use crate::models::self_test::Check;
 

@@ -121,9 +121,6 @@ impl std::fmt::Debug for Load {
 
 impl Load {
     /// Loads the testnet's coldkeys and connects to its running nodes.
-    ///
-    /// # Errors
-    /// See [`LoadError`].
     pub fn new(layout: &Layout, state: &State, plan: Plan) -> Result<Self, LoadError> {
         let home = layout.home();
         let not_running = || LoadError::Nobody(layout.dir().display().to_string());
@@ -156,9 +153,6 @@ impl Load {
     }
 
     /// Runs the plan, blocking until it completes. Calls `note` with one progress line per epoch.
-    ///
-    /// # Errors
-    /// See [`LoadError`].
     pub fn run(mut self, plan: Plan, mut note: impl FnMut(&str)) -> Result<Report, LoadError> {
         let first = self.generator.ledger.epoch;
         self.report.epochs = (first, first.saturating_add(plan.epochs).saturating_sub(1));

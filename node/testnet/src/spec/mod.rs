@@ -260,9 +260,6 @@ impl Spec {
     }
 
     /// Parses the text of a testnet file. `file` is its path, or empty if it has none.
-    ///
-    /// # Errors
-    /// See [`SpecError`].
     pub fn parse(file: &str, text: &str, flags: &Flags) -> Result<Self, SpecError> {
         let (document, mut notes) = Notes::parse(file, text)?;
         let mut root = Section::root(&document);

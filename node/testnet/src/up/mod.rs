@@ -93,9 +93,6 @@ enum End {
 
 /// Runs a testnet until it ends or `stop` resolves, and stops all its processes. Returns a report
 /// if [`Options::epochs`] is set.
-///
-/// # Errors
-/// See [`UpError`].
 pub async fn run(
     options: Options,
     stop: impl Future<Output = &'static str>,

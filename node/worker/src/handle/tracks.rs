@@ -9,8 +9,9 @@
 //! memory once for each track.
 
 use std::collections::BTreeMap;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
+use ganglion_base::lock;
 use serde_json::Value;
 use serde_json::value::RawValue;
 
@@ -99,6 +100,6 @@ impl WorkerHandle {
     }
 
     pub(crate) fn other_tracks(&self) -> MutexGuard<'_, Vec<Self>> {
-        self.shared.other_tracks.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.shared.other_tracks)
     }
 }

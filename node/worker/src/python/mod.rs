@@ -9,10 +9,11 @@
 use std::ffi::OsString;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::{Mutex, OnceLock};
 use std::{env, fs, io};
 
 use ganglion_base::files::{self, Access, FileError};
+use ganglion_base::lock;
 
 macro_rules! sdk_files {
     ($($name:literal)*) => {
@@ -42,8 +43,7 @@ static INTERPRETER_DIR: OnceLock<PathBuf> = OnceLock::new();
 /// Makes the SDK importable in workers started from now on. Its files are written below `dir` at
 /// each start.
 pub fn provide_sdk(dir: &Path) {
-    *SDK_DIR.lock().unwrap_or_else(PoisonError::into_inner) =
-        std::path::absolute(dir.join("packages/sdk")).ok();
+    *lock(&SDK_DIR) = std::path::absolute(dir.join("packages/sdk")).ok();
 }
 
 /// Returns the directory of the package `ganglion_sdk`, if this process provides it.
@@ -61,7 +61,7 @@ pub(crate) fn python_path() -> Option<OsString> {
 /// Returns the directory that makes the SDK importable, if this process provides it.
 #[must_use]
 pub fn sdk_dir() -> Option<PathBuf> {
-    let locked = SDK_DIR.lock().unwrap_or_else(PoisonError::into_inner);
+    let locked = lock(&SDK_DIR);
     let dir = locked.clone()?;
     if let Err(error) = write_sdk(&dir) {
         tracing::warn!(target: "ganglion::worker", %error, dir = %dir.display(), "cannot provide the Python SDK");

@@ -9,9 +9,10 @@ pub(crate) mod sources;
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use ganglion_config::settings::Config;
 use ganglion_p2p::{self as p2p, idle_pause};
 use ganglion_persist::snapshots::Checkpoint;
@@ -58,11 +59,11 @@ pub(crate) struct PendingJump(Arc<Mutex<Option<Jump>>>);
 
 impl PendingJump {
     pub(crate) fn take(&self) -> Option<Jump> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take()
+        lock(&self.0).take()
     }
 
     fn send(&self, jump: Jump, driver: &Driver) {
-        let waiting = self.0.lock().unwrap_or_else(PoisonError::into_inner).replace(jump);
+        let waiting = lock(&self.0).replace(jump);
         // Send only one stop message per pending snapshot, because a second would stop the node.
         if waiting.is_none() {
             driver.stop();
@@ -210,7 +211,7 @@ impl CatchUpHost for Host {
 
 impl Host {
     fn shown(&self) -> MutexGuard<'_, Shown> {
-        self.shown.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.shown)
     }
 
     async fn guide(&self, guidance: Guidance) {

@@ -214,9 +214,6 @@ impl<'a> Replay<'a> {
     }
 
     /// Replays up to and including `epoch`. Every earlier epoch must reproduce its certified roots.
-    ///
-    /// # Errors
-    /// See [`AuditError`].
     pub fn go_to(&mut self, epoch: Epoch) -> Result<Replayed, AuditError> {
         loop {
             let (replayed, _) = self.advance()?;
@@ -404,9 +401,6 @@ fn stored_stages(
 }
 
 /// Replays a decided epoch and returns the outcome of each of its items.
-///
-/// # Errors
-/// See [`AuditError`].
 pub fn receipts(
     reader: &Reader,
     manifest: Arc<Manifest>,
@@ -425,9 +419,6 @@ pub fn receipts(
 }
 
 /// Replays one certified epoch, starting from the nearest snapshot or genesis.
-///
-/// # Errors
-/// See [`AuditError`].
 pub fn read_epoch(
     reader: &Reader,
     manifest: &Arc<Manifest>,

@@ -84,9 +84,6 @@ fn find(rows: &[Vec<u8>], is_wanted: impl Fn(&[u8]) -> bool) -> Option<Leaf> {
 impl Sources<'_> {
     /// Proves pay of `epoch` to a verifier that trusts the cut of epoch `at`. `state` is the node's
     /// newest.
-    ///
-    /// # Errors
-    /// See [`BackwardError`].
     pub fn prove(
         &mut self,
         state: &State,

@@ -2,8 +2,9 @@
 //! tasks, at the rate that a peer allows.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
+use ganglion_base::lock;
 use ganglion_p2p::Handle as Network;
 use ganglion_types::limits::BLOB_PART_BYTES;
 use ganglion_types::{Digest, Hotkey, Payload, proto};
@@ -51,8 +52,7 @@ impl<'a> BatchReader<'a> {
             |group: &&Group| group.blobs.binary_search_by_key(&task, |blob| blob.0).is_ok();
         if let Some(group) = self.groups.iter().find(contains) {
             let unread = group.unread.get_or_init(|| self.fetch(group)).await;
-            if let Some(bytes) = unread.lock().unwrap_or_else(PoisonError::into_inner).remove(&task)
-            {
+            if let Some(bytes) = lock(unread).remove(&task) {
                 return Ok(bytes);
             }
         }

@@ -5,9 +5,10 @@ mod groups;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use ganglion_types::{Digest, Hotkey, Payload, limits, proto};
 use ganglion_worker::protocol::PAYLOAD_BYTES_MAX;
 use tokio::time::{Instant, sleep};
@@ -144,12 +145,12 @@ impl Blobs {
     }
 
     fn get(&self, digest: &Digest) -> Option<Arc<[u8]>> {
-        let inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
+        let inner = lock(&self.inner);
         inner.blobs.get(digest).cloned()
     }
 
     fn keep(&self, digest: Digest, bytes: Arc<[u8]>) {
-        let mut inner = self.inner.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut inner = lock(&self.inner);
         inner.bytes += bytes.len();
         if let Some(same) = inner.blobs.insert(digest, bytes) {
             inner.bytes -= same.len();

@@ -1,9 +1,10 @@
 //! Serves this node's bundles for the current round and controls which peers may fetch them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use ganglion_types::{Digest, Epoch, Hotkey, Payload, proto};
 use tokio::time::{Instant, sleep_until};
 
@@ -67,7 +68,7 @@ impl Bundles {
     }
 
     fn stored(&self) -> MutexGuard<'_, StoredBundles> {
-        self.stored.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.stored)
     }
 
     /// Serves `bundle` to `audience` until `epoch` is certified. Returns the payload that

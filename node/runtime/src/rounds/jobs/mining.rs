@@ -1,10 +1,11 @@
 //! A miner's job: answers the tasks of one validator.
 
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
+use ganglion_base::lock;
 use ganglion_base::units::{show_bytes, show_seconds};
 use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::Caller;
@@ -300,7 +301,7 @@ impl JobContext {
             WorkerError::WentDown { reason } => {
                 batch.crashed.store(true, Ordering::Relaxed);
                 batch.share.crashed();
-                batch.priority_guard.lock().unwrap_or_else(PoisonError::into_inner).take();
+                lock(&batch.priority_guard).take();
                 Failure::Crash(format!(
                     "the worker went down on a task of validator uid {}: {reason}. See the node's log",
                     batch.caller.uid

@@ -26,9 +26,10 @@
 mod conduct;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep_until};
 
@@ -295,7 +296,7 @@ impl Queue {
 
 impl Shares {
     fn queue(&self) -> MutexGuard<'_, Queue> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 
     /// Returns, once, whether a validator has left the worker blocked.

@@ -1,8 +1,9 @@
 //! A validator's jobs before scoring: makes the round's tasks, and fetches each miner's answers.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
+use ganglion_base::lock;
 use ganglion_base::units::show_seconds;
 use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::{Input, JobId};
@@ -53,7 +54,7 @@ impl RoundTasks {
     }
 
     pub(super) fn answers(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Bundle>> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.answers)
     }
 }
 
@@ -221,7 +222,7 @@ impl JobContext {
     }
 
     pub(super) fn made(&self) -> MutexGuard<'_, Vec<Arc<RoundTasks>>> {
-        self.made.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.made)
     }
 
     /// Stores generated tasks until the next round starts.

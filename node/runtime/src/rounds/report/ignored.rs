@@ -12,8 +12,9 @@ mod tests;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
+use ganglion_base::lock;
 use ganglion_consensus::ledger::{EpochResult, State, TrackState};
 use ganglion_subnet::Absence;
 use ganglion_types::{Hotkey, Role, Uid};
@@ -170,7 +171,7 @@ fn is_own_fault(view: &View, round: &Round) -> bool {
 
 /// Adds a finished round to the suspicions, and sets or clears the notice.
 pub(super) fn update_notice(view: &View, ledger: Option<&Ledger>, round: &Round) {
-    let mut suspicions = view.suspicions.0.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut suspicions = lock(&view.suspicions.0);
     let before = std::mem::take(&mut *suspicions);
     let Some(ledger) = ledger else { return view.notices().clear(IGNORED) };
 

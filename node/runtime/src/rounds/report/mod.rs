@@ -18,9 +18,10 @@ mod rows;
 mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use ganglion_api::rounds::{LatestScores, RoundProblem, RoundReport};
+use ganglion_base::lock;
 use ganglion_types::{Epoch, Hotkey};
 
 use crate::status::view::ScoreView;
@@ -45,7 +46,7 @@ pub struct RoundLog(Arc<Mutex<VecDeque<Round>>>);
 
 impl RoundLog {
     fn rounds(&self) -> MutexGuard<'_, VecDeque<Round>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 
     /// Starts the record of a new round.

@@ -1,6 +1,7 @@
 //! Renders an earnings statement as text, CSV or JSON, always with exact amounts.
 
 use comfy_table::Cell;
+use ganglion_api::types::Amount;
 use ganglion_api::{StatementRow, UnsettledEpochs};
 use ganglion_base::text;
 use ganglion_base::units::show_time;
@@ -9,7 +10,6 @@ use ganglion_types::Rao;
 use serde::Serialize;
 
 use super::statement::Statement;
-use crate::api::types::Amount;
 use crate::cli::common::tables::{Rows, units};
 use crate::cli::output;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use ganglion_api::{StatementPage, StatementQuery};
+use ganglion_api::{Client, StatementPage, StatementQuery};
 use ganglion_base::exit::Failure;
 use ganglion_chain::prize::Note;
 use ganglion_consensus::ledger::State;
@@ -16,7 +16,6 @@ use ganglion_types::{Coldkey, Rao};
 
 use super::EarningsArgs;
 use super::statement::statement_error;
-use crate::api::Client;
 use crate::cli::Global;
 use crate::cli::inspect::epoch::audit::{REQUEST_TIMEOUT, StoppedNode};
 use crate::cli::steps::prizes::payee::known_notes;

@@ -3,8 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use ganglion_api::types::Amount;
 use ganglion_api::{
-    StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
+    ApiError, StatementPage, StatementPeriod, StatementRow, StatementTotals, UnsettledEpochs,
 };
 use ganglion_base::diagnostics::{Code, Diagnose as _};
 use ganglion_base::exit::Failure;
@@ -14,8 +15,6 @@ use serde::Serialize;
 
 use super::EarningsArgs;
 use super::source::Source;
-use crate::api::ApiError;
-use crate::api::types::Amount;
 use crate::cli::common::api::with_hint;
 use crate::cli::common::progress::ProgressLine;
 

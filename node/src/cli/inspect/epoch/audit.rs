@@ -8,25 +8,24 @@ use std::time::Duration;
 
 use clap::Args;
 use comfy_table::{Cell, Color};
-use ganglion_api::ApiError;
 use ganglion_api::dump::Dump;
+use ganglion_api::types::{ReplayReport, RowReport};
+use ganglion_api::{ApiError, Client};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::{files, text};
+use ganglion_config::manifest;
+use ganglion_config::settings::MANIFEST_NAME;
 use ganglion_consensus::ledger::stages::{Stage, stages};
 use ganglion_runtime::proofs::audit::{self, read_epoch, verdict};
 use ganglion_storage::{Reader, Store};
 use ganglion_types::{Cut, Epoch, Manifest};
 use serde::Serialize;
 
-use crate::api::Client;
-use crate::api::types::{ReplayReport, RowReport};
 use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::common::stopped_node::open_store;
 use crate::cli::common::tables::{Rows, short_hash};
 use crate::cli::{Global, output};
-use crate::config::MANIFEST_NAME;
-use crate::manifest;
 use crate::node::NodeError;
 
 /// Timeout for audit requests, slightly above the node's own.

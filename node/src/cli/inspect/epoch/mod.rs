@@ -7,20 +7,19 @@ use std::fmt::Write as _;
 
 use clap::{Args, Subcommand};
 use comfy_table::{Cell, Color};
-use ganglion_api::ApiError;
+use ganglion_api::competition::PayoutOutcome;
+use ganglion_api::history::EpochCut;
+use ganglion_api::types::{Amount, EpochDetail, EpochSummary};
+use ganglion_api::{ApiError, Explanation};
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_time;
 use ganglion_runtime::proofs::audit::ASK_AN_ARCHIVE;
 
 use super::{marking, payout};
-use crate::api::Explanation;
-use crate::api::competition::PayoutOutcome;
-use crate::api::history::EpochCut;
-use crate::api::types::{Amount, EpochDetail, EpochSummary};
 use crate::cli::common::api::{ApiArgs, short, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::common::tables::{Rows, share, short_hash, short_units, units, wrapped};
 use crate::cli::{Global, output};
-use crate::units::show_time;
 
 /// Inspect and audit certified epochs.
 #[derive(Debug, Subcommand)]

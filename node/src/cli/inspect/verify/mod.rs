@@ -11,6 +11,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::footprint::{self, quoting_bytes};
 use ganglion_base::text;
+use ganglion_config::manifest;
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::{Checkpoint, ProofError, Proven};
 use ganglion_runtime::proofs::{BackwardProof, Claim, FILE_BYTES_MAX, ProofFile, Refusal, check};
@@ -19,7 +20,6 @@ use serde::Serialize;
 
 use self::report::{Header, Report};
 use crate::cli::{Global, output};
-use crate::manifest;
 
 const SCHEMA: &str = "ganglion/verify/1";
 const CANONICAL: &str =

@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 
 use ganglion_api::TrackOutcome;
+use ganglion_api::competition::PayoutOutcome;
+use ganglion_api::types::{Amount, MarkingReport};
 use ganglion_base::text;
 use ganglion_consensus::ledger::{ResultExtensions, ResultRow};
 use ganglion_consensus::proof::Checkpoint;
@@ -10,8 +12,6 @@ use ganglion_runtime::proofs::Claim;
 use ganglion_types::{Rao, SubnetId};
 use serde::Serialize;
 
-use crate::api::competition::PayoutOutcome;
-use crate::api::types::{Amount, MarkingReport};
 use crate::cli::inspect::anchored::Anchored;
 use crate::cli::inspect::payout;
 

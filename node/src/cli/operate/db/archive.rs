@@ -9,6 +9,7 @@ use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{Access, FileError};
+use ganglion_base::units::show_bytes;
 use ganglion_persist::archive::{self, ArchiveError, Moved, cut_in};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_storage::OpenError;
@@ -19,7 +20,6 @@ use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::{Global, output};
 use crate::node::NodeError;
-use crate::units::show_bytes;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct ExportArgs {

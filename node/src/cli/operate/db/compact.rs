@@ -4,13 +4,13 @@ use std::path::Path;
 
 use clap::Args;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_bytes;
 use ganglion_storage::{OpenError, sizes};
 use serde::Serialize;
 
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::{Global, output};
 use crate::node::NodeError;
-use crate::units::show_bytes;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct CompactArgs {

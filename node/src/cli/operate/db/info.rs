@@ -7,6 +7,8 @@ use clap::Args;
 use comfy_table::Cell;
 use ganglion_admin::stopped::hotkey;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_bytes;
+use ganglion_config::settings::Config;
 use ganglion_persist::waits_for_peer;
 use ganglion_storage::history::certificate_log;
 use ganglion_storage::{
@@ -18,9 +20,7 @@ use serde::Serialize;
 use crate::cli::common::stopped_node::{NodeArgs, status};
 use crate::cli::common::tables::Rows;
 use crate::cli::{Global, output};
-use crate::config::Config;
 use crate::node::NodeError;
-use crate::units::show_bytes;
 
 #[derive(Debug, Args)]
 pub(in crate::cli) struct InfoArgs {

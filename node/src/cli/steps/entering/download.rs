@@ -3,19 +3,19 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use ganglion_api::Client;
 use ganglion_api::submissions::{Holding, SubmissionDetail};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
+use ganglion_base::units::show_bytes;
 use ganglion_types::extensions::is_record_name;
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 use ganglion_wallet::tracker::PAUSE;
 
 use super::terms::{archive_failure, is_recorded, submission_error};
-use crate::api::Client;
 use crate::cli::common::archive::{Parts, save};
 use crate::cli::common::progress::ProgressLine;
-use crate::units::show_bytes;
 
 /// Verifies the submission of `miner`, and unpacks it as `output`.
 pub(crate) fn download(

@@ -2,12 +2,14 @@
 
 use std::time::{Duration, Instant};
 
+use ganglion_api::Client;
 use ganglion_api::states::EntryStatus;
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
 use ganglion_base::text::line;
+use ganglion_base::units::show_bytes;
 use ganglion_runtime::status::quorum::stake_to_certify;
 use ganglion_wallet::tracker::PAUSE;
 use serde::Serialize;
@@ -16,11 +18,9 @@ use super::record::has_heats;
 use super::status::{SCHEMA, access, holders, on_track, status_text};
 use super::submit::SubmitArgs;
 use super::terms::submission_error;
-use crate::api::Client;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::{Global, output};
-use crate::units::show_bytes;
 
 /// How long the node may be unreachable, such as during a restart, while validators fetch the
 /// submission.

@@ -6,6 +6,7 @@
 use std::fs::File;
 use std::time::Duration;
 
+use ganglion_api::Client;
 use ganglion_api::package::PackageState;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
@@ -18,7 +19,6 @@ use ganglion_sandbox::{Sandbox, Settings, check_bubblewrap};
 use ganglion_types::Competition;
 
 use super::upload::Entry;
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::terminal;

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use ganglion_api::Client;
 use ganglion_api::states::EntryStatus;
 use ganglion_api::submissions::SubmissionDetail;
 use ganglion_base::diagnostics::Code;
@@ -15,7 +16,6 @@ use ganglion_types::{Hotkey, Operation};
 use super::submit::SubmitArgs;
 use super::terms::{is_recorded, terms};
 use super::upload;
-use crate::api::Client;
 use crate::cli::output;
 use crate::cli::steps::signing::sending::Sender;
 

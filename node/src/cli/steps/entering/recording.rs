@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use ganglion_base::diagnostics::{Code, Diagnose as _};
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
+use ganglion_config::keys::KeyPair;
 use ganglion_config::pow::{self, Progress, Search};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{Digest, Operation, RegistryOp};
@@ -23,7 +24,6 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::output;
 use crate::cli::steps::registering::register::progress_text;
 use crate::cli::steps::signing::sending::Sender;
-use crate::keys::KeyPair;
 
 /// How often the difficulty is read again during the search.
 const REFRESH: Duration = Duration::from_secs(1);

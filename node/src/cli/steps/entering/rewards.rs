@@ -2,6 +2,7 @@
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::KeyKind;
 use ganglion_types::Hotkey;
 
 use super::record::own_hotkey;
@@ -11,7 +12,6 @@ use crate::cli::steps::joining::keys;
 use crate::cli::steps::prizes::payee::{Payee, publish};
 use crate::cli::steps::signing::sending::Sender;
 use crate::cli::{Global, output};
-use crate::keys::KeyKind;
 
 /// The coldkey that the node's rewards go, or will go, to.
 pub(crate) enum Owner {

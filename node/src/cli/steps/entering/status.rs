@@ -7,12 +7,12 @@ use ganglion_api::states::{EntryStatus, Outlook};
 use ganglion_api::submissions::{SubmissionDetail, SubmissionReports, ValidatorReport};
 use ganglion_api::{show_capped_lead, show_score, show_true_lead};
 use ganglion_base::text::{counted, line};
+use ganglion_base::units::show_bytes;
 
 use super::figures::metrics_text;
 use crate::cli::common::api::short;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::Rows;
-use crate::units::show_bytes;
 
 /// The name of the format in which commands print [`SubmissionReports`].
 pub(crate) const SCHEMA: &str = "ganglion/submission/1";

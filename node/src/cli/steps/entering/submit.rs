@@ -10,6 +10,8 @@ use ganglion_base::Listing;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
+use ganglion_base::units::show_bytes;
+use ganglion_config::keys::KeyKind;
 use ganglion_types::Hotkey;
 use ganglion_types::submission::{SubmissionIndex, commitment};
 use serde::Serialize;
@@ -33,8 +35,6 @@ use crate::cli::steps::signing::receiver::{ConfirmArgs, Receiver};
 use crate::cli::steps::signing::sending::{SendArgs, Sender};
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
-use crate::keys::KeyKind;
-use crate::units::show_bytes;
 
 /// Maximum attempts to record a submission while the nonce or the difficulty keeps changing.
 const ATTEMPTS_MAX: u32 = 16;

@@ -1,13 +1,12 @@
 //! Fetches a competition's terms, checks files against its records, and words what can go wrong.
 
 use ganglion_api::submissions::{SubmissionDetail, SubmissionTerms};
+use ganglion_api::{ApiError, Client};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_sandbox::archive::ArchiveError;
 use ganglion_types::submission::SubmissionIndex;
 use ganglion_types::{Digest, Hotkey};
-
-use crate::api::{ApiError, Client};
 
 /// Fetches the requirements for a new submission. Fails if the subnet is not a competition.
 pub(crate) fn terms(client: &Client) -> Result<SubmissionTerms, Failure> {

@@ -5,18 +5,18 @@ use std::io::{self, Write};
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
+use ganglion_api::Client;
 use ganglion_api::submissions::Holding;
 use ganglion_base::Listing;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_bytes;
 use ganglion_sandbox::archive::Contents;
 use ganglion_types::Digest;
 use ganglion_types::submission::{PART_BYTES, SubmissionIndex};
 
 use super::terms::archive_failure;
-use crate::api::Client;
 use crate::cli::common::progress::ProgressLine;
-use crate::units::show_bytes;
 
 /// Maximum attempts to begin an upload. The node first verifies the parts that it already has,
 /// which can exceed the request timeout.

@@ -5,12 +5,12 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_config::package::Consent;
+use ganglion_config::settings::ConfigArgs;
 use ganglion_types::{Digest, Rao};
 
 use super::founding::Founding;
 use crate::cli::steps::prizes::payee::Payee;
 use crate::cli::steps::project::declared::consent_of;
-use crate::config::ConfigArgs;
 
 /// Maximum length of a display name, in bytes.
 const NAME_BYTES_MAX: usize = 64;

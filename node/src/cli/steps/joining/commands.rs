@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use ganglion_api::ApiToken;
+use ganglion_api::{ApiToken, Client};
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::{KeyFile, PasswordSource};
 use ganglion_types::{Coldkey, Operation, Rao, Role};
 
 use super::enroll::Enrollment;
 use super::keys;
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::password::PasswordArgs;
 use crate::cli::common::terminal;
@@ -22,7 +22,6 @@ use crate::cli::steps::signing::receiver::ConfirmArgs;
 use crate::cli::steps::signing::role::{RoleFlag, SeedArgs};
 use crate::cli::steps::signing::sending::{ColdkeyArgs, SendArgs, Sender};
 use crate::cli::steps::signing::staking::StakeMove;
-use crate::keys::{KeyFile, PasswordSource};
 
 impl Enrollment {
     fn send_args(&self, client: &Client) -> SendArgs {

@@ -3,12 +3,16 @@
 
 use std::time::{Duration, Instant};
 
-use ganglion_api::ApiToken;
 use ganglion_api::states::WorkerStatus;
+use ganglion_api::types::{MetagraphRow, Registration, Status};
+use ganglion_api::{ApiToken, Client, reachable};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::pause;
+use ganglion_base::units::{now_ms, show_time};
+use ganglion_config::keys::KeyPair;
+use ganglion_config::settings::Config;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
 use ganglion_wallet::tracker::PAUSE;
 
@@ -16,8 +20,6 @@ use super::args::JoinArgs;
 use super::flag_steps::wait_for_funds;
 use super::self_test::before_registration;
 use super::{keys, package, summary};
-use crate::api::types::{MetagraphRow, Registration, Status};
-use crate::api::{Client, reachable};
 use crate::cli::common::tables::units;
 use crate::cli::common::{key_cache, syncing, terminal};
 use crate::cli::steps::prizes::payee::remind;
@@ -27,9 +29,6 @@ use crate::cli::steps::subnet::current::Current;
 use crate::cli::steps::subnet::model::Model;
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
-use crate::config::Config;
-use crate::keys::KeyPair;
-use crate::units::{now_ms, show_time};
 
 /// Pause between two lines of progress.
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);

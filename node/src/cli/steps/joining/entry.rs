@@ -1,11 +1,11 @@
 //! The steps of `join --submit`: a test round before the registration, and the submission after it.
 
+use ganglion_api::Client;
 use ganglion_base::exit::Failure;
 use ganglion_worker::provide_sdk;
 
 use super::enroll::Enrollment;
 use super::once::Flag;
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::output;
 use crate::cli::steps::entering::preflight::Preflight;

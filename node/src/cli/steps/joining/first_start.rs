@@ -11,13 +11,13 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
+use ganglion_config::settings::Config;
 use ganglion_storage::{read_local, write_local};
 use ganglion_subnet::Doubt;
 use ganglion_subnet::close::LOCAL_RESTORED;
 use ganglion_types::{Hotkey, Manifest};
 
 use crate::cli::Global;
-use crate::config::Config;
 use crate::node::NodeError;
 
 /// The mark of a key whose file is about to be written. Its line has not been printed yet.

@@ -1,6 +1,8 @@
 //! The steps of `join --track`, `--name`, `--payee` and `--stake`, each of which is applied once.
 
+use ganglion_api::Client;
 use ganglion_api::states::NodeRole;
+use ganglion_api::types::MetagraphRow;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Coldkey, Rao};
@@ -8,8 +10,6 @@ use ganglion_types::{Coldkey, Rao};
 use super::enroll::{Enrollment, Step, poll};
 use super::once::{Applied, Flag};
 use super::{keys, summary};
-use crate::api::Client;
-use crate::api::types::MetagraphRow;
 use crate::cli::common::key_cache;
 use crate::cli::output;
 use crate::cli::steps::entering::record;

@@ -64,7 +64,7 @@ fn has_remains(text: &str, body: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::KeyPair;
+    use ganglion_config::keys::KeyPair;
 
     #[test]
     fn a_line_survives_mail_but_no_changed_character() {

@@ -4,13 +4,16 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_api::Client;
 use ganglion_api::package::PackageStatus;
 use ganglion_api::states::{Confinement, NodeRole};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_config::invitation::Invitation;
+use ganglion_config::keys::KeyKind;
 use ganglion_config::package::{Consent, Consents};
+use ganglion_config::settings::{Config, ConfigArgs, FILE_NAME, Source};
 use ganglion_package::limits_of;
 use ganglion_runtime::competition::sandbox::sandbox_of;
 use ganglion_sandbox::Limits;
@@ -20,15 +23,12 @@ use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
 use super::args::JoinArgs;
 use super::enroll::{Enrollment, Step, poll};
 use super::{first_start, keys, nodes, overview, package, summary};
-use crate::api::Client;
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::{address, node_choice, syncing, terminal};
 use crate::cli::steps::project::declared::consent_of;
 use crate::cli::steps::subnet::safety;
 use crate::cli::{Global, output};
-use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
 use crate::doctor::sandbox;
-use crate::keys::KeyKind;
 use crate::models;
 
 const USUAL_SERVER: &str = "http://127.0.0.1:8080";
@@ -150,7 +150,7 @@ pub(crate) fn own_hotkey(
 ) -> Result<Hotkey, Failure> {
     let config = super::setup::resolve(global, args)?;
     if config.data_dir.join(FILE_NAME).exists() {
-        let stored = crate::manifest::load(&config.manifest)?;
+        let stored = ganglion_config::manifest::load(&config.manifest)?;
         let node = LocalNode::new(String::new(), config, Some(stored));
         if !node.has_joined(manifest.subnet_id()) {
             return Err(super::setup::of_another_subnet(&node));

@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
+use ganglion_config::keys::{
+    KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, SecretUri, WordCount,
+};
+use ganglion_config::settings::Config;
 use ganglion_types::{Coldkey, Hotkey};
 
 use super::args::JoinArgs;
 use crate::cli::common::{address, key_cache, terminal};
 use crate::cli::{Global, output};
-use crate::config::Config;
-use crate::keys::{
-    KeyFile, KeyKind, KeyPair, Password, PasswordSource, Phrase, SecretUri, WordCount,
-};
 
 /// The file in the data directory that stores the address of the chosen coldkey.
 const COLDKEY_FILE: &str = "coldkey";

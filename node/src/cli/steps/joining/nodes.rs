@@ -7,13 +7,13 @@ use std::ops::Range;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::invitation::{Invitation, Scope};
+use ganglion_config::settings::{Config, ConfigArgs, FILE_NAME, Source};
 use ganglion_p2p::has_ipv6;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 
 use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::common::node_choice::{DEFAULT_NAME, FALLBACK_PREFIX, fallback_name};
 use crate::cli::{Global, output};
-use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
 
 /// Candidate ports. Each range starts at the setting's default.
 pub(crate) const LISTEN_PORTS: Range<u16> = 7800..7880;

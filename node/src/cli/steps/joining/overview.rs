@@ -2,9 +2,10 @@
 //! each founder sees the same, and need not trust whoever launches.
 
 use ganglion_base::exit::Failure;
+use ganglion_base::units::{now_ms, show_bytes, show_ms, show_time};
 use ganglion_config::address_warning;
 use ganglion_config::invitation::Invitation;
-use ganglion_config::manifest::{declared_in, list_shares};
+use ganglion_config::manifest::{Committee, declared_in, list_shares};
 use ganglion_config::package::Consent;
 use ganglion_package::Host;
 use ganglion_types::package::{PARAM, PackageId};
@@ -19,8 +20,6 @@ use crate::cli::steps::subnet::{heats, periods, safety};
 use crate::cli::steps::voting::task_params;
 use crate::cli::{Global, output};
 use crate::doctor::room;
-use crate::manifest::Committee;
-use crate::units::{now_ms, show_bytes, show_ms, show_time};
 
 const YEAR_MS: u64 = 365 * 86_400_000;
 /// The number of miners for the smaller estimate of the archive.

@@ -3,22 +3,22 @@
 
 use std::time::{Duration, Instant};
 
+use ganglion_api::Client;
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents};
+use ganglion_config::settings::{Config, ConfigArgs};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest, Role};
 
 use super::args::JoinArgs;
 use super::enroll::{Enrollment, Step, wait};
 use super::summary;
-use crate::api::Client;
 use crate::cli::common::terminal;
 use crate::cli::output;
 use crate::cli::steps::subnet::model::Model;
-use crate::config::{Config, ConfigArgs};
 
 /// How long a node that will not run the package waits for its description.
 const DESCRIPTION_WAIT: Duration = Duration::from_secs(15);

@@ -6,26 +6,25 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_api::states::NodeRole;
+use ganglion_api::types::Metagraph;
+use ganglion_api::{Client, params_json};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
-use ganglion_config::intended_track;
+use ganglion_config::manifest::round::RoundTimes;
+use ganglion_config::settings::Config;
+use ganglion_config::{intended_track, manifest};
 use ganglion_openai::SET_MODEL_ADVICE;
 use ganglion_runtime::rounds::workers::server_options;
 use ganglion_types::{Manifest, Role};
 use serde_json::Value;
 
 use super::setup;
-use crate::api::types::Metagraph;
-use crate::api::{Client, params_json};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::steps::subnet::model::{chosen_track, track_params};
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
-use crate::config::Config;
-use crate::manifest;
-use crate::manifest::round::RoundTimes;
 use crate::models::ServerOptions;
 use crate::models::self_test::{self, Check, Outcome, PROMPTS, Plan};
 

@@ -14,9 +14,11 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access};
 use ganglion_base::lock_settings;
-use ganglion_config::intended_role;
 use ganglion_config::invitation::{Invitation, InvitationError};
+use ganglion_config::keys::{KeyKind, KeyPair};
 use ganglion_config::package::Consent;
+use ganglion_config::settings::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
+use ganglion_config::{intended_role, manifest};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_runtime::network::manifests;
 use ganglion_storage::{OpenError, Store};
@@ -32,9 +34,6 @@ use crate::cli::common::{address, progress, runtime, settings};
 use crate::cli::steps::project::declared;
 use crate::cli::steps::running::{serve, service_keys, store};
 use crate::cli::{Global, output};
-use crate::config::{Config, FILE_NAME, MANIFEST_NAME, Source, Worker};
-use crate::keys::{KeyKind, KeyPair};
-use crate::manifest;
 use crate::node::{NodeError, Start};
 
 /// How long the invitation's peers get to accept a connection.

@@ -52,7 +52,7 @@ pub(crate) fn switch(
     (invitation, successor): (&Invitation, &Manifest),
 ) -> Result<bool, Failure> {
     let config = super::setup::resolve(global, args)?;
-    let parent = Arc::new(crate::manifest::load(&config.manifest)?);
+    let parent = Arc::new(ganglion_config::manifest::load(&config.manifest)?);
     let plan = Plan::check_invited(&config, (&parent, successor), invitation.bootnodes())?;
 
     // `--yes` is also in scripts, whose invitation anybody may have replaced.

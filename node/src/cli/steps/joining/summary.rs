@@ -2,18 +2,20 @@
 
 use std::cmp::Reverse;
 
+use ganglion_api::Client;
 use ganglion_api::states::NodeRole;
+use ganglion_api::types::{Metagraph, MetagraphRow, Registration};
 use ganglion_base::exit::Failure;
 use ganglion_base::files::shell_word;
 use ganglion_base::text::line;
+use ganglion_base::units::{show_ms, show_time};
+use ganglion_config::settings::Config;
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_types::{Hotkey, Manifest, Rao, Role, Tracks};
 use serde::Serialize;
 
 use super::args::JoinArgs;
 use super::keys;
-use crate::api::Client;
-use crate::api::types::{Metagraph, MetagraphRow, Registration};
 use crate::cli::common::api::short;
 use crate::cli::common::tables::{short_units, units};
 use crate::cli::steps::entering::figures::target_text;
@@ -23,8 +25,6 @@ use crate::cli::steps::subnet::model::Model;
 use crate::cli::steps::subnet::safety::{self, Audience};
 use crate::cli::steps::subnet::tracks;
 use crate::cli::{Global, output};
-use crate::config::Config;
-use crate::units::{show_ms, show_time};
 
 /// Maximum number of validators listed.
 const VALIDATORS_SHOWN: usize = 5;

@@ -9,7 +9,8 @@ use ganglion_admin::relaunch::handover::{self, Request};
 use ganglion_admin::relaunch::parent::{self, Parent};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_base::pause;
+use ganglion_base::{pause, units};
+use ganglion_config::settings::Config;
 use ganglion_consensus::ledger::{State, TrackState};
 use ganglion_types::{Hotkey, Manifest, Role};
 use serde::Serialize;
@@ -17,8 +18,6 @@ use serde::Serialize;
 use crate::cli::common::meter::Meter;
 use crate::cli::steps::subnet::succession::{self, SuccessionJson, total};
 use crate::cli::{Global, output};
-use crate::config::Config;
-use crate::units;
 
 /// Time for a node to stop, check the successor and start again.
 const RESTART_WAIT: Duration = Duration::from_secs(120);

@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;
 
+use ganglion_api::Client;
 use ganglion_api::states::{EntryStatus, Outlook};
 use ganglion_api::submissions::{SubmissionDetail, ValidatorReport};
 use ganglion_base::pause;
@@ -13,7 +14,6 @@ use ganglion_base::text::line;
 
 use super::enroll::Enrollment;
 use super::summary;
-use crate::api::Client;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::output;
 use crate::cli::steps::entering::status::status_text;

@@ -1,11 +1,11 @@
 //! Lists a subnet's prizes for `status` and `join`.
 
+use ganglion_api::Client;
 use ganglion_api::states::NodeRole;
 use ganglion_types::Coldkey;
 
 use super::pay;
 use super::payee::reminder_of_node;
-use crate::api::Client;
 
 /// Returns a line for each prize that a node knows of, for `join` and `status`.
 pub(crate) fn lines(client: &Client) -> Vec<(&'static str, String)> {

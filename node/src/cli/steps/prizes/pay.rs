@@ -3,12 +3,10 @@
 
 use std::fmt;
 
-use ganglion_api::{ApiError, PrizePay, PrizePayReport, PrizeRow, PrizesReport};
+use ganglion_api::{ApiError, Client, PrizePay, PrizePayReport, PrizeRow, PrizesReport};
 use ganglion_base::text::line;
 use ganglion_chain::prize::Account;
 use serde::Serialize;
-
-use crate::api::Client;
 
 /// Returns the node's prizes, with the headline first.
 pub(crate) fn list(client: &Client) -> PrizesReport {

@@ -3,23 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::str::FromStr;
 
-use ganglion_api::PrizesReport;
+use ganglion_api::{Client, PrizesReport};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::{now_ms, show_time};
 use ganglion_chain::prize::{Account, Note};
+use ganglion_config::keys::{KeyKind, KeyPair};
 use ganglion_types::{Coldkey, Operation};
 use serde::Serialize;
 
 use super::lines::own_coldkey;
-use crate::api::Client;
 use crate::cli::common::address::local_key;
 use crate::cli::common::key_cache;
 use crate::cli::common::password::PasswordArgs;
 use crate::cli::steps::signing::sending::Sender;
 use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::{Global, output};
-use crate::keys::{KeyKind, KeyPair};
-use crate::units::{now_ms, show_time};
 
 /// Four times the pages that a node can have.
 const PAGES_MAX: usize = 160;

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use ganglion_api::Client;
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::package::BYTES_MAX;
 use ganglion_types::submission::SubmissionIndex;
 
-use crate::api::Client;
 use crate::cli::common::archive::{Parts, exists, save};
 
 /// Downloads a package from the node, verifies it, and unpacks it into the new directory `output`.

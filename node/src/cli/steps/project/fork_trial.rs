@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::settings::Worker;
 use ganglion_package::Host;
 use ganglion_play::Standings;
 use ganglion_types::Role;
@@ -13,7 +14,6 @@ use super::joined::Joined;
 use super::lineup::play;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::{Global, output};
-use crate::config::Worker;
 
 /// Fails if a subnet's change to `rules` would make the node's scorer fork, and it fails in a fork.
 pub(crate) fn require_forks(global: &Global, api: &ApiArgs, rules: u64) -> Result<(), Failure> {

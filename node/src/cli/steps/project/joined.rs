@@ -4,6 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use ganglion_api::Client;
 use ganglion_api::states::NodeRole;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
@@ -11,6 +12,7 @@ use ganglion_base::files::shell_word;
 use ganglion_base::pause;
 use ganglion_base::text::line;
 use ganglion_config::package::{self, Consent, Consents, Project};
+use ganglion_config::settings::{Config, Worker};
 use ganglion_package::{
     Host, Installed, Workspace, check_data, note_quoted, note_stand_in, read_test_data,
 };
@@ -22,14 +24,12 @@ use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest};
 use ganglion_worker::{Enforcement, Program};
 
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
 use crate::cli::common::terminal;
 use crate::cli::steps::subnet::current::Current;
 use crate::cli::{Global, output};
-use crate::config::{Config, Worker};
 
 /// A node of this machine.
 pub(crate) struct Joined {
@@ -48,7 +48,7 @@ pub(crate) struct Joined {
 impl Joined {
     /// Finds the selected node, if its subnet is a competition.
     pub(crate) fn competition(global: &Global, api: &ApiArgs) -> Option<Self> {
-        let genesis = crate::manifest::load(&api.local_config(global)?.manifest).ok()?;
+        let genesis = ganglion_config::manifest::load(&api.local_config(global)?.manifest).ok()?;
         genesis.hyperparameters.extensions.competition?;
         Self::find(global, api)
     }
@@ -68,7 +68,7 @@ impl Joined {
 
     pub(crate) fn find(global: &Global, api: &ApiArgs) -> Option<Self> {
         let config = api.local_config(global)?;
-        let genesis = crate::manifest::load(&config.manifest).ok()?;
+        let genesis = ganglion_config::manifest::load(&config.manifest).ok()?;
         let running = api.known_client(global).and_then(Result::ok).and_then(|client| {
             Some((Current::in_force(&client, &genesis).ok()??.manifest, client))
         });

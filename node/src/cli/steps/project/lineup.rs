@@ -9,6 +9,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::FileError;
 use ganglion_base::text::line;
+use ganglion_config::settings::Config;
 use ganglion_package::{
     Host, Installed, Packed, Workspace, front_page_warnings, note_stand_in, scratch,
 };
@@ -28,7 +29,6 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::tables::Rows;
 use crate::cli::output;
 use crate::cli::steps::subnet::heats;
-use crate::config::Config;
 
 /// A launch has uids for this many miners in any case, since a subnet needs some to compete.
 const LEAST_MINERS: u16 = 8;

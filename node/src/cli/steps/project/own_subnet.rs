@@ -4,6 +4,7 @@ use std::path::Path;
 
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_config::manifest;
 use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::Manifest;
 
@@ -13,7 +14,6 @@ use crate::cli::common::api::ApiArgs;
 use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::node_choice;
 use crate::cli::{Global, output};
-use crate::manifest;
 
 /// What a project's files say about its subnet. A directory without them fits every subnet.
 pub(crate) struct OwnSubnet {

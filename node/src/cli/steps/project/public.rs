@@ -10,7 +10,8 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, FileError};
-use ganglion_config::manifest::declared_in;
+use ganglion_base::units::{show_millionths, show_ms};
+use ganglion_config::manifest::{self, Genesis, declared_in};
 use ganglion_types::{GenesisParticipant, GenesisTracks, Manifest, Parameters, Rao};
 
 use super::lineup::Project;
@@ -18,8 +19,6 @@ use super::tested::{self, Tested};
 use crate::cli::steps::subnet::drafting::{self, NewArgs};
 use crate::cli::steps::subnet::{genesis_keys, heats};
 use crate::cli::{Global, output};
-use crate::manifest::{self, Genesis};
-use crate::units::{show_millionths, show_ms};
 
 /// The file in which a project keeps the manifest of its launch.
 pub(crate) const MANIFEST: &str = "subnet.toml";

@@ -4,21 +4,21 @@ use std::fmt::Write as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 
+use ganglion_api::Client;
 use ganglion_api::package::PackageStatus;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_base::units::show_bytes;
 use ganglion_config::package::FILE_NAME;
 use ganglion_config::settings::HostArgs;
 use ganglion_package::{Host, Packed};
 use ganglion_types::TaskSpec;
 use ganglion_types::package::PARAM;
 
-use crate::api::Client;
 use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::local_nodes;
 use crate::cli::{Global, output};
-use crate::units::show_bytes;
 
 /// Packs a project and prints its contents to standard error.
 pub(crate) fn shown(global: &Global, dir: &Path) -> Result<Packed, Failure> {

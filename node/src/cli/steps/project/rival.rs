@@ -6,16 +6,16 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_api::Client;
 use ganglion_api::competition::{LeaderRow, Leaderboard};
 use ganglion_base::exit::Failure;
+use ganglion_base::units::parse_ms;
 use ganglion_package::scratch;
 use ganglion_play::{Comparison, Rival, RivalFiles, Target, require_entry};
 use tempfile::TempDir;
 
-use crate::api::Client;
 use crate::cli::output;
 use crate::cli::steps::entering::download::download;
-use crate::units::parse_ms;
 
 /// How long the download of the leader may stall.
 const DOWNLOAD_STALL_TIMEOUT: Duration = Duration::from_secs(60);

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
 use ganglion_play::{Plan, Reader};
 use ganglion_testnet::{runner_of, spec, stand_in_of};
 use ganglion_types::{Manifest, Phases, Role};
@@ -13,7 +14,6 @@ use super::tested::Tested;
 use crate::cli::output;
 use crate::cli::steps::subnet::task::TaskFlags;
 use crate::cli::steps::subnet::tracks::require_active;
-use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
 use crate::{config, manifest};
 
 /// Flags of a check that runs rounds.

@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
+use ganglion_base::lock;
 use tracing::field::Field;
 use tracing::span::{Attributes, Id, Record};
 use tracing::{Event, Metadata, Subscriber};
@@ -22,7 +23,7 @@ pub(super) struct Tails(Mutex<BTreeMap<String, VecDeque<String>>>);
 impl Tails {
     /// Prints the lines. Several miners often run one program, so equal ones appear once.
     pub(super) fn show(&self) {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = lock(&self.0);
         for tail in BTreeSet::from_iter(all.values()) {
             output::note("A worker's last output:");
             tail.iter().for_each(|line| output::note(&format!("  {line}")));
@@ -41,7 +42,7 @@ impl Subscriber for Tails {
             fields.insert(field.name(), format!("{value:?}"));
         });
 
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = lock(&self.0);
         let tail = all.entry(fields.remove("worker").unwrap_or_default()).or_default();
         tail.extend(fields.remove("message"));
         if tail.len() > LINES_MAX {

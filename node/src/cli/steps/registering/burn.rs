@@ -1,17 +1,17 @@
 //! Registers a hotkey by burning units from the coldkey's balance.
 
+use ganglion_api::types::Registration;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::KeyPair;
 use ganglion_types::{Operation, Rao, Role};
 
 use super::register::{RegisterArgs, uid_of};
-use crate::api::types::Registration;
 use crate::cli::common::tables::units;
 use crate::cli::steps::signing::consent::{self, Consenter};
 use crate::cli::steps::signing::sending::Sender;
 use crate::cli::steps::signing::summary::{Detail, Summary};
 use crate::cli::steps::signing::{balances, role};
 use crate::cli::{Global, output};
-use crate::keys::KeyPair;
 
 pub(crate) fn run(
     global: &Global,

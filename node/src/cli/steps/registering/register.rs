@@ -5,10 +5,12 @@ use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use ganglion_api::OutcomeKind;
+use ganglion_api::types::{Registration, Replaced};
+use ganglion_api::{Client, OutcomeKind};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_config::keys::{KeyKind, KeyPair};
 use ganglion_config::pow::{self, Progress, Search};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
@@ -20,8 +22,6 @@ use ganglion_wallet::tracker::{Decision, Resolution, Tracker};
 use serde::Serialize;
 
 use super::burn;
-use crate::api::Client;
-use crate::api::types::{Registration, Replaced};
 use crate::cli::common::address::{given_or_only, local_key};
 use crate::cli::common::api::coldkey;
 use crate::cli::common::clock::EpochClock;
@@ -33,7 +33,6 @@ use crate::cli::steps::signing::receiver::{ConfirmArgs, Receiver};
 use crate::cli::steps::signing::role::{self, RoleFlag, SeedArgs};
 use crate::cli::steps::signing::sending::{SendArgs, Sender, after_success, rendered};
 use crate::cli::{Global, output};
-use crate::keys::{KeyKind, KeyPair};
 
 /// Interval for polling the latest cut during the proof-of-work search.
 const REFRESH: Duration = Duration::from_secs(1);

@@ -1,9 +1,9 @@
 //! Waits for what only the end of a heat, or time, can bring: a free uid, and the end of a pause.
 //! Nothing has been signed yet, so an interruption loses nothing.
 
+use ganglion_api::Client;
 use ganglion_base::exit::Failure;
 
-use crate::api::Client;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::steps::entering::record::has_heats;
 use crate::cli::steps::joining::enroll::{Step, poll};

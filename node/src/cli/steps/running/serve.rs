@@ -7,7 +7,9 @@ use ganglion_admin::relaunch::handover;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files;
+use ganglion_config::keys::{KeyFile, KeyKind};
 use ganglion_config::package::Consent;
+use ganglion_config::settings::{Conduct, Config, ConfigArgs};
 use ganglion_runtime::{is_drop_requested, telemetry};
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
@@ -21,9 +23,7 @@ use crate::cli::common::runtime::runtime;
 use crate::cli::steps::joining::first_start;
 use crate::cli::steps::project::declared::{self, Declared, consent_of};
 use crate::cli::{Global, output, signals};
-use crate::config::{Conduct, Config, ConfigArgs};
 use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
-use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
 
 /// Grace period after a signal, shorter than the stop timeouts of systemd's unit and Docker. Only a

@@ -2,10 +2,10 @@
 
 use ganglion_admin::service::{Service, of_node, unit};
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::{KeyFile, Password};
+use ganglion_config::settings::{Config, ConfigArgs};
 
 use crate::cli::output;
-use crate::config::{Config, ConfigArgs};
-use crate::keys::{KeyFile, Password};
 
 /// Calls [`follow_key`] if `flags` name a key. A failure is only a warning.
 pub(crate) fn offer_key(flags: &ConfigArgs, config: &Config) {

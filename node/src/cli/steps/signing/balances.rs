@@ -1,11 +1,11 @@
 //! Reports an account's balance and stake after an operation.
 
+use ganglion_api::Client;
+use ganglion_api::types::{Account, Amount, Waiting};
 use ganglion_base::exit::Failure;
 use serde::Serialize;
 
 use super::summary::{Detail, Summary};
-use crate::api::Client;
-use crate::api::types::{Account, Amount, Waiting};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::units;
 

@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use clap::Args;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::{KeyFile, KeyKind, KeyPair};
 use ganglion_types::op::consent_hash;
 use ganglion_types::{Coldkey, Hotkey, Signature, SubnetId, sign};
 
 use crate::cli::Global;
 use crate::cli::common::address::local_key;
 use crate::cli::common::password::PasswordArgs;
-use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// Placeholder for the consent signature in a draft operation.
 pub(crate) const PLACEHOLDER: Signature = Signature::new([0; 64]);

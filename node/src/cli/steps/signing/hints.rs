@@ -1,16 +1,16 @@
 //! Turns a failed operation check into an error with a hint.
 
+use ganglion_api::Client;
+use ganglion_api::types::OpCheck;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::KeyKind;
 use ganglion_types::Operation;
 
 use super::receiver::account;
-use crate::api::Client;
-use crate::api::types::OpCheck;
 use crate::cli::Global;
 use crate::cli::common::address::local_name;
 use crate::cli::common::clock::EpochClock;
-use crate::keys::KeyKind;
 
 /// Converts a failed `/v1/ops/check` result to an error with a hint.
 pub(crate) fn refusal(check: &OpCheck, clock: EpochClock) -> Failure {

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 
 use clap::Args;
 use ganglion_api::types::OpCheck;
-use ganglion_api::{LeadAtRisk, RevisionRisks};
+use ganglion_api::{Client, LeadAtRisk, RevisionRisks};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
@@ -16,7 +16,6 @@ use ganglion_wallet::check;
 use ganglion_wallet::nonces::valid_until;
 
 use super::sending::Sender;
-use crate::api::Client;
 use crate::cli::common::terminal;
 use crate::cli::steps::prizes::pay;
 use crate::cli::{Global, output};

@@ -1,18 +1,18 @@
 //! Checks a coldkey that is about to receive funds: a transfer's receiver, or the owner of a new uid.
 
 use clap::Args;
+use ganglion_api::Client;
+use ganglion_api::types::Account;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_config::keys::KeyKind;
 use ganglion_types::Coldkey;
 
 use super::sending::SendArgs;
-use crate::api::Client;
-use crate::api::types::Account;
 use crate::cli::common::address::{is_local_hotkey, local_name, require_spendable};
 use crate::cli::common::terminal;
 use crate::cli::{Global, output};
-use crate::keys::KeyKind;
 
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct ConfirmArgs {

@@ -1,9 +1,8 @@
 //! The `--role` and `--seed-index` flags.
 
 use clap::{Args, ValueEnum};
+use ganglion_config::keys::KeyPair;
 use ganglion_types::{Digest, Role};
-
-use crate::keys::KeyPair;
 
 /// The value of `--role`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -18,10 +18,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use clap::Args;
-use ganglion_api::OutcomeKind;
+use ganglion_api::types::{MetagraphRow, OpCheck, Status};
+use ganglion_api::{Client, OutcomeKind};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
+use ganglion_config::keys::{KeyKind, KeyPair};
 use ganglion_types::{Coldkey, Hotkey, Operation, RegistryOp, SubnetId};
 use ganglion_wallet::nonces::Nonces;
 use ganglion_wallet::signed::Signed;
@@ -33,8 +35,7 @@ use super::describe::operation_text;
 use super::hints::{coldkey_as_hotkey, refusal};
 use super::receiver::account;
 use super::summary::{Detail, Summary};
-use crate::api::Client;
-use crate::api::types::{MetagraphRow, OpCheck, Status};
+use crate::cli::Global;
 use crate::cli::common::address::{coldkey_or_default, local_key};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::clock::EpochClock;
@@ -43,9 +44,7 @@ use crate::cli::common::key_cache;
 use crate::cli::common::password::PasswordArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::syncing::synced_status;
-use crate::cli::output::Tagged;
-use crate::cli::{Global, output};
-use crate::keys::{KeyKind, KeyPair};
+use crate::cli::output::{self, Tagged};
 
 /// Flags shared by all commands that send an operation.
 #[derive(Debug, Args)]

@@ -1,9 +1,9 @@
 //! What a command adds to the report of an operation that has succeeded.
 
+use ganglion_api::types::RevisionRow;
 use serde::Serialize;
 
 use super::balances::Balances;
-use crate::api::types::RevisionRow;
 use crate::cli::steps::prizes::payee::NoteJson;
 
 /// Extra details reported after a successful operation.

@@ -1,10 +1,10 @@
 //! The values that `subnet show` takes from a running node, if there is one.
 
+use ganglion_api::Client;
 use ganglion_api::states::NodeRole;
 use ganglion_base::exit::Failure;
 use ganglion_types::{Change, Manifest, Parameters};
 
-use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::steps::voting::task_params;
 use crate::cli::{Global, output};

@@ -6,7 +6,10 @@ use clap::Args;
 use clap::builder::ArgPredicate;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units;
 use ganglion_config::TrackChanges;
+use ganglion_config::manifest::Genesis;
+use ganglion_config::manifest::round::RoundTimes;
 use ganglion_types::extensions::Rules;
 use ganglion_types::{
     ConsensusMode, Extensions, GenesisTracks, Hyperparameters, Manifest, Phases, TaskSpec, Tracks,
@@ -17,9 +20,7 @@ use crate::cli::Global;
 use crate::cli::common::address;
 use crate::cli::steps::project::publishing;
 use crate::cli::steps::project::tested::Tested;
-use crate::manifest::Genesis;
-use crate::manifest::round::RoundTimes;
-use crate::{models, units};
+use crate::models;
 
 #[derive(Debug, Args)]
 #[command(group(clap::ArgGroup::new("has_competition").args(["competition", "testnet"]).multiple(true)))]

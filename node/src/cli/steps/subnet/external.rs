@@ -1,11 +1,11 @@
 //! What commands say about a subnet whose participants another chain registers.
 
 use comfy_table::Cell;
+use ganglion_api::Client;
+use ganglion_api::links::{LinkRow, Links};
+use ganglion_api::types::RegistryView;
 use ganglion_base::exit::Failure;
 
-use crate::api::Client;
-use crate::api::links::{LinkRow, Links};
-use crate::api::types::RegistryView;
 use crate::cli::common::tables::Rows;
 
 /// Fetches all links of the node's subnet.

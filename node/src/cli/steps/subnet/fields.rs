@@ -4,11 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use ganglion_base::document::Field;
+use ganglion_base::units::show_ms;
 use ganglion_config::manifest::{declared_in, duration_ms};
 use ganglion_types::parameters::DECLARATIONS;
 use ganglion_types::{Manifest, Parameters};
-
-use crate::units::show_ms;
 
 /// Adds one line for each field of a table, with the duration beside a number of epochs.
 pub(crate) fn show_table(

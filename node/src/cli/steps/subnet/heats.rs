@@ -3,12 +3,12 @@
 use ganglion_api::estimate::Period;
 use ganglion_api::states::NodeRole;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::HeatTerms;
 use ganglion_types::{Change, Hyperparameters, Manifest, Parameters, Role};
 
 use crate::cli::steps::project::joined::Joined;
 use crate::doctor::room;
-use crate::units::show_bytes;
 
 /// The uids of a launched competition. Each can hold an entry, so they bound the longest wait.
 const LAUNCHED_UIDS: u16 = 64;

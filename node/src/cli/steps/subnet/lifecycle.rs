@@ -3,6 +3,8 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_base::units;
+use ganglion_config::manifest::Committee;
 use ganglion_consensus::ledger::OWNER_CUT;
 use ganglion_types::extensions::{CommitteeRules, MILLION, RewardRules};
 use ganglion_types::{Manifest, Rao, Role};
@@ -10,8 +12,6 @@ use serde::Serialize;
 
 use super::current::Current;
 use crate::cli::output;
-use crate::manifest::Committee;
-use crate::units;
 
 const DAY_MS: u64 = 86_400_000;
 /// Minimum time that miners should need to earn a third of the stake, which could halt the subnet.

@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use ganglion_api::types::InForce;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::manifest::table_values;
@@ -10,7 +11,6 @@ use ganglion_types::{Change, Manifest, Marking, Parameter, Parameters};
 use serde::Serialize;
 
 use super::current::Current;
-use crate::api::types::InForce;
 use crate::cli::output;
 use crate::cli::steps::project::tested::Tested;
 use crate::models;

@@ -1,6 +1,6 @@
 //! Reads the description of a subnet's language model from its task params, which are untrusted.
 
-use ganglion_api::params_json;
+use ganglion_api::{Client, params_json};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
@@ -9,7 +9,6 @@ use ganglion_types::{Manifest, Tracks};
 use serde_json::Value;
 
 use super::tracks;
-use crate::api::Client;
 
 const NAME_CHARS_MAX: usize = 64;
 

@@ -4,20 +4,20 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_api::competition::show_percent;
+use ganglion_api::types::{InForce, ParameterRow};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
-use ganglion_config::parameters;
+use ganglion_base::units;
+use ganglion_config::{manifest, parameters};
 use ganglion_types::extensions::{MILLION, Rules};
 use ganglion_types::{
     Change, Competition, Extensions, Hyperparameters, Parameter, PayoutRules, Tracks, Uid,
 };
 
 use super::current::Current;
-use crate::api::types::{InForce, ParameterRow};
 use crate::cli::output;
 use crate::cli::steps::voting::consequences::PRIVATE_EPOCHS;
 use crate::safety::cheating;
-use crate::{manifest, units};
 
 /// How long the public preset keeps a leading entry private.
 const PUBLIC_PRIVACY_MS: u64 = 86_400_000;

@@ -6,6 +6,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units::{parse_ms, show_ms};
 use ganglion_types::extensions::Rules;
 use ganglion_types::{Manifest, Parameters};
 use serde::Serialize;
@@ -15,7 +16,6 @@ use crate::cli::output;
 use crate::safety::periods::{
     ABSENCE, IMMUNITY, NOTICE, PERIODS, Period, UNBONDING, VOTING, is_floodable, too_short,
 };
-use crate::units::{parse_ms, show_ms};
 
 /// The flags of `subnet new` for the version of the rules and the periods.
 #[derive(Debug, Args)]

@@ -2,13 +2,13 @@
 //! They refuse nothing.
 
 use ganglion_base::text::counted;
+use ganglion_config::manifest::Committee;
 use ganglion_types::Manifest;
 
 use super::current::Current;
 use super::model::Model;
 use super::{genesis_keys, lifecycle, marking, payout, periods, registry, serving};
 use crate::cli::output;
-use crate::manifest::Committee;
 use crate::safety::marking::{Members, can_grow};
 use crate::safety::{cheating, flaws, takeovers, tolerance, verdict};
 

@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
+use ganglion_base::units::{self, show_millionths};
 use ganglion_types::extensions::MILLION;
 
 use super::current::Current;
-use crate::units::{self, show_millionths};
 
 /// `serving.least_stake` in the public preset, in millionths.
 pub(crate) const PUBLIC_LEAST_STAKE: u32 = 20_000;

@@ -6,13 +6,12 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_base::units;
+use ganglion_config::manifest::params::{self, Assignment};
+use ganglion_config::manifest::round::{self, RoundBytes, RoundTimes};
 use ganglion_types::{Manifest, Phases, Role, TaskSpec, limits};
 use serde::Serialize;
 use serde_json::Value;
-
-use crate::manifest::params::{self, Assignment};
-use crate::manifest::round::{self, RoundBytes, RoundTimes};
-use crate::units;
 
 /// Changes to the `[task]` table and the schedule.
 #[derive(Debug, Default, PartialEq, Args)]
@@ -227,7 +226,7 @@ impl<'a> TaskJson<'a> {
             equal_answers_expected: task.equal_answers_expected,
             max_input_bytes: task.input_limit(),
             max_output_bytes: task.output_limit(),
-            params: task.params.as_ref().map(crate::api::params_json),
+            params: task.params.as_ref().map(ganglion_api::params_json),
         }
     }
 }

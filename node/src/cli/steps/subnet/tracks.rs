@@ -1,7 +1,7 @@
 //! Tracks in the commands of `ganglion subnet`.
 
 use ganglion_api::types::{InForce, Revisions};
-use ganglion_api::{LastUpgrade, TrackRule, track_changes};
+use ganglion_api::{Client, LastUpgrade, TrackRule, track_changes};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
@@ -9,7 +9,6 @@ use ganglion_config::TrackChanges;
 use ganglion_config::manifest::{list_shares, render_tracks};
 use ganglion_types::{Track, TrackId, Tracks};
 
-use crate::api::Client;
 use crate::cli::output;
 use crate::cli::steps::voting::task_params::{difference, from_json};
 use crate::cli::steps::voting::voter::Voter;

@@ -1,6 +1,7 @@
 //! Checks a revision's side effects, and warns proposers and voters before they sign.
 
 use ganglion_api::Client;
+use ganglion_api::types::{InForce, RevisionRow};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::parameters;
@@ -12,7 +13,6 @@ use ganglion_types::{Change, Manifest, Rao};
 
 use super::diff;
 use super::task_params::from_json;
-use crate::api::types::{InForce, RevisionRow};
 use crate::cli::output;
 use crate::cli::steps::subnet::fields::with_duration;
 use crate::cli::steps::subnet::lifecycle::THRESHOLD_DIVISOR;
@@ -154,7 +154,7 @@ pub(crate) fn warn_of_gpu(now: &InForce, changes: &[Change]) {
         Some(0) if before > 0 => output::note("Warning: entries that need a GPU will score 0."),
         Some(bytes) if bytes > before => output::note(&format!(
             "Warning: validators without an NVIDIA card that has {} free will evaluate nothing.",
-            crate::units::show_bytes(bytes)
+            ganglion_base::units::show_bytes(bytes)
         )),
         _ => {}
     }

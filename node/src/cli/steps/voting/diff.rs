@@ -5,18 +5,18 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use ganglion_api::Client;
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{FileError, read_bytes};
 use ganglion_base::text::line;
+use ganglion_base::units::show_bytes;
 use ganglion_config::package::{FILE_NAME, Project};
 use ganglion_package::Packed;
 use ganglion_types::package::{BYTES_MAX, PackageId};
 use similar::{ChangeTag, TextDiff};
 
-use crate::api::Client;
 use crate::cli::steps::project::download::fetch;
-use crate::units::show_bytes;
 
 /// After this long for one file, the diff is still right, but no longer the shortest.
 const DIFF_TIME: Duration = Duration::from_secs(1);

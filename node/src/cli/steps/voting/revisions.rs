@@ -2,13 +2,11 @@
 
 use std::fmt::Write as _;
 
-use ganglion_api::LastUpgrade;
-use ganglion_api::types::Revisions;
+use ganglion_api::types::{Amount, RevisionRow, Revisions};
+use ganglion_api::{Client, LastUpgrade};
 use ganglion_base::exit::Failure;
 
 use super::{consequences, task_params, upgrade};
-use crate::api::Client;
-use crate::api::types::{Amount, RevisionRow};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::tables::units;
 use crate::cli::steps::subnet::payout;

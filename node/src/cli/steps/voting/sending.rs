@@ -1,13 +1,12 @@
 //! Sends a proposal or an approval, and reports its effect.
 
-use ganglion_api::types::Revisions;
+use ganglion_api::types::{RevisionRow, Revisions};
 use ganglion_base::exit::Failure;
 use ganglion_types::Operation;
 
 use super::consequences::RULES;
 use super::revisions::support;
 use super::voter::Voter;
-use crate::api::types::RevisionRow;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::steps::project::fork_trial::require_forks;
 use crate::cli::steps::signing::summary::{Detail, Summary};

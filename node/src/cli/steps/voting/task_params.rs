@@ -4,21 +4,21 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_api::types::{InForce, Revisions};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files;
+use ganglion_config::manifest::params::{self, Assignment, ParamError};
 use ganglion_types::package::{PARAM, without_package};
 use ganglion_types::{Manifest, ParamValue, TaskParams, Tracks};
 use serde_json::Value;
 
 use super::task_params;
-use crate::api::types::{InForce, Revisions};
 use crate::cli::output;
 use crate::cli::steps::project::publishing;
 use crate::cli::steps::project::tested::{self, Tested};
 use crate::cli::steps::signing::sending::Sender;
 use crate::cli::steps::subnet::tracks;
-use crate::manifest::params::{self, Assignment, ParamError};
 
 /// Size limit of a task params file, including comments.
 const FILE_BYTES_MAX: u64 = 256 * 1024;
@@ -231,7 +231,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::api::params_json;
+    use ganglion_api::params_json;
 
     #[test]
     fn params_survive_the_api_and_other_json_is_refused() {

@@ -3,7 +3,7 @@
 //! A revision replaces all task params, and the package is one of them. So a revision that is meant to
 //! change something else could undo an upgrade.
 
-use ganglion_api::types::InForce;
+use ganglion_api::types::{InForce, RevisionRow, Revisions};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_types::TaskParams;
@@ -12,7 +12,6 @@ use ganglion_types::package::{PARAM, PackageId};
 use super::consequences;
 use super::task_params::{difference, from_json};
 use super::voter::Voter;
-use crate::api::types::{RevisionRow, Revisions};
 use crate::cli::output;
 use crate::cli::steps::project::joined::Joined;
 use crate::cli::steps::subnet::{heats, payout, registry};

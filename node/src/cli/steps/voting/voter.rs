@@ -1,17 +1,16 @@
 //! The key that proposes a revision, or votes on it.
 
 use clap::Args;
-use ganglion_api::types::Revisions;
+use ganglion_api::types::{Amount, Revisions};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::KeyKind;
 use ganglion_types::Operation;
 use ganglion_wallet::Signer;
 
-use crate::api::types::Amount;
 use crate::cli::Global;
 use crate::cli::steps::signing::sending::{ColdkeyArgs, Sender};
 use crate::cli::steps::signing::summary::Summary;
-use crate::keys::KeyKind;
 
 /// Why a subnet that follows a chain under `rules = 1` may be unable to pass a revision.
 pub(crate) const NEEDS_NEW_LAUNCH: &str = "Under rules = 1 only coldkeys vote, and the chain's \

@@ -12,6 +12,8 @@ use ganglion_admin::relaunch::{load, verify};
 use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_base::files::{self, Access, shell_word};
+use ganglion_base::units;
+use ganglion_config::manifest;
 use ganglion_consensus::ledger::{RelaunchError, State};
 use ganglion_types::{Hotkey, Uid};
 
@@ -21,7 +23,6 @@ use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::steps::joining::switching;
 use crate::cli::steps::subnet::safety;
-use crate::{manifest, units};
 
 /// Write the manifest of a halted subnet's successor
 #[derive(Debug, Args)]

@@ -8,6 +8,7 @@ use ganglion_admin::relaunch::handover::{self, Request};
 use ganglion_admin::relaunch::parent;
 use ganglion_base::exit::Failure;
 use ganglion_base::pause;
+use ganglion_config::settings::Relaunched;
 use ganglion_types::Manifest;
 use serde::Serialize;
 
@@ -17,7 +18,6 @@ use crate::cli::steps::joining::switching::{PAUSE, Plan, is_serving};
 use crate::cli::steps::running::serve;
 use crate::cli::steps::subnet::safety;
 use crate::cli::{Global, output};
-use crate::config::Relaunched;
 
 /// How long to wait for a started node to learn its addresses and produce an invitation.
 const INVITATION_WAIT: Duration = Duration::from_secs(5);

@@ -19,15 +19,16 @@ mod steps;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_api::Client;
+use ganglion_api::links::LinkRow;
 use ganglion_api::states::WorkerStatus;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::{KeyKind, PasswordSource, Prompt};
 use ganglion_config::{paths, wallet};
 use ganglion_types::{Hotkey, Role};
 
 use self::report::Report;
 use self::steps::Linker;
-use crate::api::Client;
-use crate::api::links::LinkRow;
 use crate::cli::common::address::local_key;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::freshness::Freshness;
@@ -37,7 +38,6 @@ use crate::cli::steps::signing::role::{RoleFlag, SeedArgs};
 use crate::cli::steps::signing::sending::{SendArgs, Sender, after_success};
 use crate::cli::steps::subnet::external::{fetch, followed};
 use crate::cli::{Global, output};
-use crate::keys::{KeyKind, PasswordSource, Prompt};
 
 /// Let a node's key act for the hotkey of a Bittensor wallet, or list the links.
 #[derive(Debug, Args)]

@@ -1,13 +1,13 @@
 //! Formats the output of `ganglion link`.
 
+use ganglion_api::links::{LinkRow, Links};
+use ganglion_api::types::{OpCheck, RegistryView};
 use ganglion_base::exit::Failure;
 use ganglion_base::text;
 use ganglion_types::{Hotkey, Role};
 use serde::Serialize;
 
 use super::steps::Sent;
-use crate::api::links::{LinkRow, Links};
-use crate::api::types::{OpCheck, RegistryView};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::steps::signing::hints::refusal;
 use crate::cli::steps::subnet::external::table;

@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use ganglion_api::states::OpState;
+use ganglion_api::types::OpCheck;
 use ganglion_base::exit::Failure;
+use ganglion_config::keys::{KeyFile, KeyKind, KeyPair};
 use ganglion_config::wallet::Sr25519Key;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::{Epoch, Hotkey, Operation, RegistryOp, Role, Signature};
@@ -11,12 +13,10 @@ use ganglion_wallet::journal::Journal;
 use ganglion_wallet::signed::Signed;
 use ganglion_wallet::tracker::{Resolution, Tracker};
 
-use crate::api::types::OpCheck;
 use crate::cli::output;
 use crate::cli::steps::signing::hints::refusal;
 use crate::cli::steps::signing::role::{SeedArgs, draft_tail};
 use crate::cli::steps::signing::sending::Sender;
-use crate::keys::{KeyFile, KeyKind, KeyPair};
 
 /// An operation that a node has accepted.
 #[derive(serde::Serialize)]

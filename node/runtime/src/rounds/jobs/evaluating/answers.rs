@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use ganglion_sandbox::{Answer, Batch};
 use ganglion_subnet::{Backoff, Incident, Slot};
 use ganglion_types::Uid;
@@ -108,7 +109,7 @@ impl Round<'_> {
     }
 
     fn backoffs(&self) -> MutexGuard<'_, BTreeMap<Uid, Backoff>> {
-        self.context.restarts.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.context.restarts)
     }
 
     /// Returns whether the scorer raised on most of a submission's answers, or else ends its backoff.

@@ -2,8 +2,9 @@
 //! validators").
 
 use std::collections::BTreeSet;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
+use ganglion_base::lock;
 use ganglion_consensus::ledger::TrackState;
 use ganglion_subnet::{Input, evaluations_expire};
 use ganglion_types::TrackId;
@@ -21,7 +22,7 @@ impl JobContext {
     }
 
     pub(super) fn touched(&self) -> MutexGuard<'_, BTreeSet<TrackId>> {
-        self.touched.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.touched)
     }
 
     /// Restarts each scorer that an answer may have left unable to make tasks in time, and excuses the epoch

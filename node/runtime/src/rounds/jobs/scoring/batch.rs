@@ -1,9 +1,10 @@
 //! One batch of answers while it is scored: reads them for each call, and records the replies.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use ganglion_base::lock;
 use ganglion_play::{disqualification_text, is_forking, record_call};
 use ganglion_subnet::Response;
 use ganglion_subnet::queue::{Batch, BatchResult, Entrant, FRAME_BYTES, Isolation, Status};
@@ -233,7 +234,7 @@ impl OpenBatch {
     }
 
     pub(super) fn scored(&self) -> MutexGuard<'_, ScoredBatch> {
-        self.scored.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.scored)
     }
 
     /// Applies `change` to the round report, unless these are another validator's tasks.
