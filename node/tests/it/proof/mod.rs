@@ -158,7 +158,7 @@ fn check_files_with_tracks(verifiers: Verifiers) {
         ];
         let files = files
             .map(|(name, value, code)| (name.to_owned(), (value.to_string().into_bytes(), code)));
-        assert_verdicts(&files.into(), checkpoint(&world, 4), directory);
+        assert_verdicts(&files.into(), checkpoint(&world, 4), directory, verifiers);
     }
 }
 

@@ -1,6 +1,5 @@
 //! Commands that sign with one key at the same time.
 
-use ganglion::api::Client;
 use ganglion::api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, SubmitOp};
 use ganglion_types::ids::hex;
 use ganglion_types::{Canonical as _, Item, Operation, Rao};
@@ -102,15 +101,17 @@ fn the_node_offers_an_operation_again_once_its_gap_is_filled() {
 #[test]
 fn the_api_reserves_nonces_only_for_senders_that_ask() {
     let world = world();
-    let client = Client::new(&world.address.to_string()).unwrap();
     let operation =
         |rao| world.operation(1, 0, Operation::Transfer { to: coldkey(2), amount: Rao::new(rao) });
     let post = |item: &Item, headers: &[(&str, &str)]| {
         let body = SubmitOp { item: hex(&item.to_bytes()) };
-        client
-            .post_with_headers("/v1/ops", headers, &body, None)
-            .err()
-            .and_then(|error| error.status())
+        let request = ureq::post(format!("http://{}/v1/ops", world.address));
+        let request = headers.iter().fold(request, |it, (name, value)| it.header(*name, *value));
+        let request = request.content_type("application/json").config().proxy(None).build();
+        match request.send(serde_json::to_vec(&body).unwrap()) {
+            Err(ureq::Error::StatusCode(status)) => Some(status),
+            sent => sent.map(|_| None).unwrap(),
+        }
     };
     let claim = |key| [(IDEMPOTENCY_KEY, key), (EXCLUSIVE_NONCE, "true")];
     let (first, other) = (operation(1), operation(2));
