@@ -106,6 +106,7 @@ pub struct Notice {
     /// Stable name, such as `halted`.
     pub code: String,
     /// Severity.
+    #[serde(deserialize_with = "known_level")]
     pub level: NoticeLevel,
     /// Human-readable description and remedy.
     pub text: String,
@@ -129,7 +130,8 @@ pub enum NoticeLevel {
     Warning,
     /// The node or the subnet is not working.
     Problem,
-    /// A level that only a later release knows. No node reports this value.
-    #[serde(other)]
-    Unknown,
+}
+
+fn known_level<'de, D: serde::Deserializer<'de>>(json: D) -> Result<NoticeLevel, D::Error> {
+    crate::states::or_nearest(json, NoticeLevel::Warning)
 }

@@ -39,9 +39,6 @@ pub enum PackageState {
     Ready,
     /// Unpacking or installing failed.
     Failed,
-    /// A state that only a later release knows. No node reports this value.
-    #[serde(other)]
-    Unknown,
 }
 
 impl PackageState {
@@ -54,7 +51,6 @@ impl PackageState {
             Self::Preparing => "preparing",
             Self::Ready => "ready",
             Self::Failed => "failed",
-            Self::Unknown => "unknown",
         }
     }
 }
@@ -68,6 +64,7 @@ pub struct PackageStatus {
     /// Size of the archive in bytes.
     pub size: u64,
     /// Installation state on this node.
+    #[serde(deserialize_with = "known_state")]
     pub state: PackageState,
     /// Whether the node's operator has consented to running the package.
     pub allowed: bool,
@@ -157,4 +154,8 @@ impl PackageUpgrade {
     ) -> Self {
         Self { package, from_epoch, revision, decided }
     }
+}
+
+fn known_state<'de, D: serde::Deserializer<'de>>(json: D) -> Result<PackageState, D::Error> {
+    crate::states::or_nearest(json, PackageState::Preparing)
 }

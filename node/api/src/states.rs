@@ -5,7 +5,8 @@
 use std::fmt;
 
 use ganglion_types::Role;
-use serde::{Deserialize, Serialize};
+use serde::de::value::StringDeserializer;
+use serde::{Deserialize, Deserializer, Serialize};
 
 /// Defines an enum of words. The first one is its default.
 macro_rules! words {
@@ -164,9 +165,19 @@ impl From<Role> for NodeRole {
     }
 }
 
+/// Reads an enum whose words the OpenAPI document lists. A later release's word becomes `nearest`.
+pub(crate) fn or_nearest<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    json: D,
+    nearest: T,
+) -> Result<T, D::Error> {
+    let word = StringDeserializer::<D::Error>::new(String::deserialize(json)?);
+    Ok(T::deserialize(word).unwrap_or(nearest))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::condition::{Notice, NoticeLevel};
 
     #[test]
     fn a_word_of_a_later_release_is_kept() {
@@ -174,5 +185,8 @@ mod tests {
         let phases: Vec<Phase> = serde_json::from_str(text).unwrap();
         assert_eq!(phases, [Phase::CatchingUp, Phase::Newer("resting".into())]);
         assert_eq!(serde_json::to_string(&phases).unwrap(), text);
+
+        let notice = r#"{"code": "a", "level": "urgent", "text": "b"}"#;
+        assert_eq!(serde_json::from_str::<Notice>(notice).unwrap().level, NoticeLevel::Warning);
     }
 }

@@ -142,9 +142,7 @@ fn notice(notice: &Notice, report: &mut Report) {
     let (message, hint) = notice.text.rsplit_once(". ").unwrap_or((&notice.text, code.hint()));
     match notice.level {
         NoticeLevel::Info => report.note("notice", notice.text.as_str()),
-        NoticeLevel::Warning | NoticeLevel::Unknown => {
-            report.warning_with_hint(code, message, hint)
-        }
+        NoticeLevel::Warning => report.warning_with_hint(code, message, hint),
         NoticeLevel::Problem => report.error_with_hint(code, message, hint),
     }
 }

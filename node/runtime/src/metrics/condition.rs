@@ -65,7 +65,7 @@ pub(super) fn write(text: &mut Text, view: &View) {
     for notice in &notices {
         let level = match notice.level {
             Level::Info => "info",
-            Level::Warning | Level::Unknown => "warning",
+            Level::Warning => "warning",
             Level::Problem => "problem",
         };
         let labels = format!("code=\"{}\",level=\"{level}\"", notice.code);

@@ -126,7 +126,7 @@ impl Notices {
         }
         match level {
             Level::Info => tracing::info!(target: LOG, notice = code, "{text}"),
-            Level::Warning | Level::Unknown => tracing::warn!(target: LOG, notice = code, "{text}"),
+            Level::Warning => tracing::warn!(target: LOG, notice = code, "{text}"),
             Level::Problem => tracing::error!(target: LOG, notice = code, "{text}"),
         }
     }

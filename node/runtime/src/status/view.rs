@@ -20,7 +20,7 @@ use crate::rounds::report::RoundLog;
 /// A cloneable handle to the node's state. The driver writes it, and other components read it.
 ///
 /// ```
-/// use View;
+/// use ganglion_runtime::status::view::View;
 ///
 /// async fn print_new_epochs(view: View) {
 ///     let mut certified = view.certified();

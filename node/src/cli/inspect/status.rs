@@ -231,7 +231,7 @@ fn findings(report: &Status, ready: &Ready) -> Vec<(&'static str, String)> {
     let notices = report.notices.iter().map(|notice| {
         let label = match notice.level {
             NoticeLevel::Problem => "PROBLEM",
-            NoticeLevel::Warning | NoticeLevel::Unknown => "warning",
+            NoticeLevel::Warning => "warning",
             NoticeLevel::Info => "notice",
         };
         (label, format!("{} [{}]", notice.text, notice.code))
