@@ -178,8 +178,7 @@ mod tests {
 
     #[test]
     fn the_nodes_own_anchor_is_preferred_only_if_it_proves_the_epoch() {
-        let mut status = AnchorStatus::default();
-        status.certified = 61;
+        let mut status = AnchorStatus { certified: 61, ..AnchorStatus::default() };
         for (last, by) in [(60, Some("0x01")), (52, None)] {
             let anchor = json!({
                 "first": 1, "last": last, "cut": "", "state": "final", "transactions": 1, "by": by,

@@ -1,5 +1,10 @@
 //! Nodes of a competition on a loopback network, for tests. Each test closes the ledger's epochs itself.
-#![allow(missing_docs, missing_debug_implementations, reason = "only tests use it")]
+#![allow(
+    missing_docs,
+    missing_debug_implementations,
+    clippy::new_without_default,
+    reason = "only tests use it"
+)]
 
 use std::fs;
 use std::sync::atomic::{AtomicUsize, Ordering};
