@@ -38,7 +38,7 @@ use crate::tables::database::{Database, Engine, STATE_DIR};
 use crate::tables::table::Tables;
 
 /// Log target, which operators name in `log_level`.
-const LOG: &str = "crate::mend";
+const LOG: &str = "ganglion_storage::mend";
 
 const STAGING: &str = "certificates.new";
 /// Name of the repaired log's directory once it is complete and synced.
