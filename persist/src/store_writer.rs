@@ -24,7 +24,7 @@ use crate::retention::{self, Compaction};
 use crate::{eras, history, snapshots, stored};
 
 /// Log target, which operators name in `log_level`.
-const LOG: &str = "crate::keeper";
+const LOG: &str = "ganglion_persist::keeper";
 
 // The log must be able to store any bundle that a peer may send: `docs/spec/ledger.md`, "Sizes".
 const _: () = assert!(BUNDLE_BYTES_MAX >= limits::RPC_BYTES);
